@@ -43,6 +43,17 @@ internal sealed class DataEndpoints(RaftOperations operations)
         return await new RaftEndpoints(operations).GetStatus(aborted).ConfigureAwait(false);
     }
 
+    public async Task<IResult> RevokeLease(HttpRequest request, CancellationToken aborted)
+    {
+        var example = new RevokeRequest("locks", $"{new LeaseId(Guid.Empty, 1)}");
+        var body = await RaftEndpoints.ReadBodyAsync(request, example).ConfigureAwait(false);
+        if (body?.Part is null || !LeaseId.TryParse(body.Lease, out var lease))
+            throw new BadHttpRequestException($"Name a part, and a lease as the tables of the parts show it, such as {example.Lease}");
+
+        await operations.RevokeLeaseAsync(body.Part, lease, aborted).ConfigureAwait(false);
+        return await new RaftEndpoints(operations).GetStatus(aborted).ConfigureAwait(false);
+    }
+
     private static IEnumerable<Setting> ToSettings(Dictionary<string, string?>? values) =>
         (values ?? []).Select(pair => new Setting(pair.Key, pair.Value));
 

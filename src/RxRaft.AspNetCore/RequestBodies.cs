@@ -19,3 +19,9 @@ internal sealed record TransferLeadershipRequest(ulong? Id = null);
 /// <param name="If">The values that these keys must have before. With null, a key must not exist.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record ChangeSettingsRequest(Dictionary<string, string?>? Set = null, Dictionary<string, string?>? If = null);
+
+/// <summary>The body of <c>POST /raft/revoke</c>.</summary>
+/// <param name="Part">Such as <c>locks</c> or <c>workers</c>.</param>
+/// <param name="Lease">Its id, as the tables of the part show it.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+internal sealed record RevokeRequest(string? Part = null, string? Lease = null);

@@ -17,6 +17,7 @@ internal sealed class LockClient(LockConnection connection, LeaseKeeper keeper, 
     private readonly IStopwatch clock = scheduler.StartStopwatch();
     private readonly CancellationTokenSource disposed = new();
     private readonly SharedTimeout releaseTimeout = new(keeper.Lifetime, scheduler);
+    private volatile bool hasMissedAnswer;
 
     /// <summary>False in virtual time, which stands still while a thread waits.</summary>
     public bool CanBlock => scheduler is LocalScheduler;
@@ -130,6 +131,8 @@ internal sealed class LockClient(LockConnection connection, LeaseKeeper keeper, 
     private async Task<LocalRequest?> RequestAsync(LockTarget target, TimeSpan? deadline, CancellationToken cancellationToken)
     {
         ObjectDisposedException.ThrowIf(disposed.IsCancellationRequested, typeof(RaftLockProvider));
+        if (hasMissedAnswer) await RequireAnswerAsync(cancellationToken).ConfigureAwait(false);
+
         var request = new LocalRequest(keeper, Continuations, (token, reason) => metrics.RecordLost(target.Name, token, reason, CanBlock));
         var (lease, needsRelease) = (request.Lease, true);
         using var expectation = grants.Expect(lease);
@@ -138,8 +141,9 @@ internal sealed class LockClient(LockConnection connection, LeaseKeeper keeper, 
             var command = new LockCommand.Acquire(lease.Id, target, keeper.Lifetime, Waits: HasTime(deadline))
             {
                 SeenToken = keeper.SeenToken,
+                Process = keeper.Process,
             };
-            var result = await connection.Propose(command, cancellationToken).ConfigureAwait(false);
+            var result = await ProposeAsync(command, cancellationToken).ConfigureAwait(false);
             if (result is not (LockResult.Granted or LockResult.Queued))
             {
                 needsRelease = false;
@@ -164,6 +168,26 @@ internal sealed class LockClient(LockConnection connection, LeaseKeeper keeper, 
         {
             if (needsRelease) await WithdrawAsync(lease).ConfigureAwait(false);
         }
+    }
+
+    private async Task<LockResult> ProposeAsync(LockCommand.Acquire command, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await connection.Propose(command, cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is OperationCanceledException or RaftRequestException { Outcome: RequestOutcome.Unknown })
+        {
+            hasMissedAnswer = true;
+            throw;
+        }
+    }
+
+    /// <summary>A node that applies nothing may still forward commands. Each request would then block the lock for nothing.</summary>
+    private async Task RequireAnswerAsync(CancellationToken cancellationToken)
+    {
+        await connection.Read(cancellationToken).ConfigureAwait(false);
+        hasMissedAnswer = false;
     }
 
     private async Task<bool> WaitAsync(TaskCompletionSource<bool> ended, TimeSpan? deadline, CancellationToken cancellationToken)
@@ -212,5 +236,7 @@ internal sealed class LockClient(LockConnection connection, LeaseKeeper keeper, 
 
 /// <summary>The connection of one provider to the cluster.</summary>
 /// <param name="Propose">Applies a command at most once.</param>
+/// <param name="Read">Makes a linearizable read, which shows that this process sees the current state.</param>
 /// <param name="Grants">The values of <see cref="LockStateMachine.Grants"/> for this provider.</param>
-internal sealed record LockConnection(Func<LockCommand, CancellationToken, Task<LockResult>> Propose, IObservable<Grant[]> Grants);
+internal sealed record LockConnection(
+    Func<LockCommand, CancellationToken, Task<LockResult>> Propose, Func<CancellationToken, Task> Read, IObservable<Grant[]> Grants);

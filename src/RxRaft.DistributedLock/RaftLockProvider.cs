@@ -72,6 +72,8 @@ public sealed class RaftLockProvider
         Func<ValueTask> disposeResources)
     {
         var grants = cluster.Observe(LockStateMachine.Grants, keeper.Holder).Select(value => value.Result);
-        return new(new(new(cluster.ProposeAsync, grants), keeper, timers, metrics), disposeResources);
+        return new(new(new(cluster.ProposeAsync, ReadAsync, grants), keeper, timers, metrics), disposeResources);
+
+        Task ReadAsync(CancellationToken cancellationToken) => cluster.ReadAsync(LockStateMachine.Grants, keeper.Holder, cancellationToken);
     }
 }

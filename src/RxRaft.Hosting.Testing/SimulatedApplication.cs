@@ -46,6 +46,8 @@ internal sealed class SimulatedApplication : IProcessEnvironment, IDisposable
 
     INetwork IProcessEnvironment.Network => Sockets;
 
+    string IProcessEnvironment.ProcessName => Process.Name;
+
     /// <summary>Returns whether a service is from <c>AddRaft</c>.</summary>
     public static bool IsNode(ServiceDescriptor service) => service.ServiceType == typeof(RaftHost);
 

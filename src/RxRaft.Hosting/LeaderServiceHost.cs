@@ -21,9 +21,6 @@ internal sealed class LeaderServiceHost<T>(
     private readonly CancellationTokenSource stop = new();
     private Task running = Task.CompletedTask;
     private Task? stopped;
-    private volatile FailureStreak? failures;
-
-    private MonotonicTime Now => raft.Node.Runtime.View.Now;
 
     public Task StartAsync(CancellationToken cancellationToken)
     {
@@ -53,48 +50,24 @@ internal sealed class LeaderServiceHost<T>(
     private async Task RunWhileLeaderAsync()
     {
         var node = await raft.NodeStarted.FirstAsync().ToTask(stop.Token).ConfigureAwait(false);
-        await node.Runtime.LeaderWork.Run(
-                ServiceName, (term, leadershipLost) => RunWithRestartsAsync(new Leadership(node.Id, term), leadershipLost),
-                keepsFailing: () => failures?.IsAlarming(Now) == true, stop.Token)
+        await node.Runtime.LeaderWork.Run(ServiceName, (term, lost) => RunOnceAsync(new(node.Id, term), lost), stop.Token)
             .ConfigureAwait(false);
     }
 
-    private async Task RunWithRestartsAsync(Leadership leadership, CancellationToken leadershipLost)
+    private async Task RunOnceAsync(Leadership leadership, CancellationToken leadershipLost)
     {
-        while (!leadershipLost.IsCancellationRequested)
-        {
-            logger.LeaderServiceStarted(ServiceName, leadership);
-            if (await RunOnceAsync(leadership, leadershipLost).ConfigureAwait(false)) break;
-
-            failures = FailureStreak.Extend(failures, Now, options.Value.LeaderServiceRestartDelay);
-            await Task.Delay(options.Value.LeaderServiceRestartDelay, raft.Time, leadershipLost)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-
-        failures = null;
-    }
-
-    /// <returns>False if the service failed and must run again.</returns>
-    private async Task<bool> RunOnceAsync(Leadership leadership, CancellationToken leadershipLost)
-    {
+        logger.LeaderServiceStarted(ServiceName, leadership);
         try
         {
             var scope = scopeFactory.CreateAsyncScope();
             await using (scope.ConfigureAwait(false))               // an exception of Dispose is a failure of the service too
-                await scope.ServiceProvider.GetRequiredService<T>().ExecuteAsync(leadership, leadershipLost)
-                    .ConfigureAwait(false);
-            logger.LeaderServiceEnded(ServiceName, leadership, leadershipLost.IsCancellationRequested);
-            return true;
+                await scope.ServiceProvider.GetRequiredService<T>().ExecuteAsync(leadership, leadershipLost).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (leadershipLost.IsCancellationRequested)
         {
-            logger.LeaderServiceEnded(ServiceName, leadership, cancelled: true);
-            return true;
+            // That is its usual end.
         }
-        catch (Exception failure)
-        {
-            logger.LeaderServiceFailed(failure, ServiceName, leadership, options.Value.LeaderServiceRestartDelay);
-            return false;
-        }
+
+        logger.LeaderServiceEnded(ServiceName, leadership, leadershipLost.IsCancellationRequested);
     }
 }

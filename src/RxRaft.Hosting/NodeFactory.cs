@@ -40,7 +40,12 @@ internal sealed class NodeFactory(
                 meterFactory, resolved, () => node is { Completion.IsCompleted: false } ? node.State : null, resources.Transport, outboxes);
             var storage    = new InstrumentedStorage(resources.Storage, metrics.StorageWriteDuration, environment.Time, history);
             var telemetry  = new NodeTelemetry(eventLogger, metrics, history, environment.Time);
-            var hooks      = new HostHooks(telemetry, stopNode) { LogObserverFailure = LogObserverFailure, Outboxes = [.. handled] };
+            var hooks      = new HostHooks(telemetry, stopNode)
+            {
+                LogObserverFailure = LogObserverFailure,
+                LogWorkFailure     = LogWorkFailure,
+                Outboxes           = [.. handled],
+            };
 
             node = environment.StartNode(startNode, new()
             {
@@ -67,4 +72,7 @@ internal sealed class NodeFactory(
 
     private void LogObserverFailure(string stream, Exception failure) =>
         loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory).ObserverFailed(failure, stream);
+
+    private void LogWorkFailure(string name, Term term, Exception failure, bool isStopping) =>
+        loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory).WorkFailed(failure, $"{name} in {term}", isStopping);
 }

@@ -88,7 +88,7 @@ internal sealed class RaftHost(
     {
         var running = nodeFactory.StartNode(options.Value, startNode, () => DisposeAsync().AsTask(), clientServing.IsNeeded);
         Running = running;
-        Operators = new(running.Node, new(running, options.Value, history, Time), logger);
+        Operators = new(running.Node, new(running, options.Value, history, Time), Time, logger);
         running.Resources.Peers.Serve(Operators.ReplyAsync);
         Monitoring = MonitorNodeAsync(running.Node);
         if (clientServing.IsNeeded) clientServing.Start(this);

@@ -4,12 +4,14 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace RxRaft.Hosting;
 
-/// <summary>Checks liveness: fails only if the node has ended, so that nothing but a restart brings it back.</summary>
+/// <summary>Checks liveness: fails only if nothing but a restart helps, because the node has ended or work hangs.</summary>
 /// <remarks>A lost quorum or a command that hangs affects all nodes at once. Restarting all of them would only make that worse.</remarks>
-internal sealed class RaftLivenessCheck(RaftHost? raft = null) : IHealthCheck
+/// <param name="maxStoppingTime">How long work may ignore its cancellation; null for any time.</param>
+internal sealed class RaftLivenessCheck(RaftHost? raft, RaftWorkers? workers, TimeSpan? maxStoppingTime) : IHealthCheck
 {
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
-        Task.FromResult(raft is null ? HealthCheckResult.Healthy("The process has no node")
+        Task.FromResult(FindStuckWork() is { } problem ? new(context.Registration.FailureStatus, problem)
+            : raft is null ? HealthCheckResult.Healthy("The process has no node")
             : raft.Running is not { Node: var node } ? HealthCheckResult.Healthy("The node is starting")
             : DescribeEnd(node) is { } end ? new(context.Registration.FailureStatus, end, node.Completion.Exception?.InnerException)
             : HealthCheckResult.Healthy($"{node.Id} is running"));
@@ -18,4 +20,10 @@ internal sealed class RaftLivenessCheck(RaftHost? raft = null) : IHealthCheck
     public static string? DescribeEnd(RaftNode node) => !node.Completion.IsCompleted ? null
         : node.Completion.Exception?.InnerException is { } failure ? $"{node.Id} has halted: {failure.Message}"
         : $"{node.Id} has stopped";
+
+    private string? FindStuckWork() =>
+        maxStoppingTime is not { } limit ? null
+        : workers?.GetLongestStoppingTime() > limit ? $"Work on a partition still runs {limit} after its cancellation"
+        : raft?.Running?.Node.Runtime.LeaderWork.LongestStoppingTime > limit ? $"Leader work still runs {limit} after its cancellation"
+        : null;
 }

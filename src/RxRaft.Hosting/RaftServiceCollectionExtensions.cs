@@ -161,8 +161,20 @@ public static class RaftServiceCollectionExtensions
     /// unhealthy only after the node has halted or stopped, and never depends on other nodes. Without a node it is healthy.
     /// </summary>
     /// <param name="builder">The health checks of the application.</param>
-    public static IHealthChecksBuilder AddRaftLiveness(this IHealthChecksBuilder builder) =>
-        builder.AddCheck<RaftLivenessCheck>("raft-live", HealthStatus.Unhealthy, ["live"]);
+    /// <param name="maxStoppingTime">
+    /// If given, the check also fails when leader work or work on a partition still runs this long after its cancellation. The restart
+    /// then lets that work continue elsewhere, but it interrupts all else that the process does.
+    /// </param>
+    /// <exception cref="ArgumentOutOfRangeException">The time is not positive.</exception>
+    public static IHealthChecksBuilder AddRaftLiveness(this IHealthChecksBuilder builder, TimeSpan? maxStoppingTime = null)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        if (maxStoppingTime is { } time) ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(time, TimeSpan.Zero, nameof(maxStoppingTime));
+        return builder.Add(new HealthCheckRegistration("raft-live", Create, HealthStatus.Unhealthy, ["live"]));
+
+        IHealthCheck Create(IServiceProvider provider) =>
+            new RaftLivenessCheck(provider.GetService<RaftHost>(), provider.GetService<RaftWorkers>(), maxStoppingTime);
+    }
 
     private static Action<OptionsBuilder<RaftOptions>> ConfigureFrom(IConfiguration section)
     {

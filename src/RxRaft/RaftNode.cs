@@ -255,9 +255,7 @@ public class RaftNode : IAsyncDisposable
     public Task BeginShutdownAsync(CancellationToken cancellationToken = default) =>
         Runtime.Operators.Submit(request => new Input.BeginShutdown(request), cancellationToken);
 
-    /// <summary>
-    /// Runs work while this node is the leader: again in each term, and one run at a time. Work that fails is never started again.
-    /// </summary>
+    /// <summary>Runs work while this node is the leader: again in each term and after each failure, one run at a time.</summary>
     /// <param name="work">
     /// Gets the term and a token. The term is a fencing token: a store that remembers the highest one it has seen, and rejects lower ones,
     /// is safe even from work that ignores its cancellation. The token is cancelled before the work starts on another node, as long as
@@ -266,9 +264,9 @@ public class RaftNode : IAsyncDisposable
     /// </param>
     /// <param name="cancellationToken">Cancels the current run and prevents further ones.</param>
     /// <returns>
-    /// Completes when the node is disposed, or <paramref name="cancellationToken"/> is cancelled, and the work has returned. Fails when the
-    /// work fails, or with the reason when the node halts, so await it. Work that returns is not started again in the same term. Work that
-    /// fails is never started again, although the node may still be the leader: that raises <see cref="AlarmKind.LeaderWorkStuck"/>.
+    /// Completes when the node is disposed, or <paramref name="cancellationToken"/> is cancelled, and the work has returned. Fails with the
+    /// reason when the node halts, so await it. Work that returns is not started again in the same term. Work that throws is logged, and
+    /// starts again after 1 s, 2 s, 4 s, 8 s and then every 10 s. If it keeps failing, that raises <see cref="AlarmKind.LeaderWorkStuck"/>.
     /// </returns>
     /// <remarks>
     /// The work starts when a quorum has answered the new leader. It is cancelled when the lease from that answer expires (§6.4.1); the
@@ -280,7 +278,7 @@ public class RaftNode : IAsyncDisposable
     public Task RunWhileLeaderAsync(Func<Term, CancellationToken, Task> work, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(work);
-        return Runtime.LeaderWork.Run(nameof(RunWhileLeaderAsync), work, static () => false, cancellationToken);
+        return Runtime.LeaderWork.Run(nameof(RunWhileLeaderAsync), work, cancellationToken);
     }
 
     /// <summary>Subscribes to work while this node holds its <see cref="Lease"/>, and forwards its values. One run at a time.</summary>
@@ -291,8 +289,8 @@ public class RaftNode : IAsyncDisposable
     /// </param>
     /// <returns>
     /// A cold observable: each subscription runs the work by itself. Values arrive on the thread on which the work emits them. Completes
-    /// when the node is disposed. Fails when the work fails, which is then not started again, or with the reason when the node halts.
-    /// Work that completes is not started again in the same term.
+    /// when the node is disposed. Fails with the reason when the node halts. Work that completes is not started again in the same term.
+    /// An error of the work does not reach the observer: it is logged, and the work is subscribed again after a pause.
     /// </returns>
     /// <exception cref="ArgumentNullException">The work is null.</exception>
     /// <remarks>

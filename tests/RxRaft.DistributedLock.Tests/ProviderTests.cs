@@ -220,9 +220,9 @@ public sealed class ProviderTests
     {
         var timers = new LeaseScheduler("test");
         var granted = Task.FromResult<LockResult>(new LockResult.Granted(1));
-        var connection = new LockConnection((_, _) => granted, Observable.Never<Grant[]>());
+        var connection = new LockConnection((_, _) => granted, _ => Task.CompletedTask, Observable.Never<Grant[]>());
         var renewals = LeaseConnection.Create((_, _) => Task.FromResult<long[]>([]), connection.Propose, LockStateMachine.Instance, timers);
-        var keeper = new LeaseKeeper(renewals, Guid.Empty, new() { Lifetime = TimeSpan.FromHours(1) }, renewalsPerLifetime: 3, timers);
+        var keeper = new LeaseKeeper(renewals, Guid.Empty, "test", new() { Lifetime = TimeSpan.FromHours(1) }, 3, timers);
         var metrics = new LockMetrics(meterFactory: null, NullLoggerFactory.Instance);
         return new(new(connection, keeper, timers, metrics), () =>
         {

@@ -133,6 +133,52 @@ public sealed class SimulatedHolderTests
         }
     }
 
+    [Theory]
+    [InlineData(true), InlineData(false)]
+    public void Follower_that_applies_nothing_blocks_a_lock_for_about_one_lifetime(bool waitsAlready)
+    {
+        using var cluster = Start();
+        var client = cluster.AddClient("w1", Register);
+        var first = cluster.Await(cluster.Invoke(client, AcquireAsync));
+        var sick = cluster.Nodes.First(node => node != (NodeId)cluster.Leader);
+        if (!waitsAlready) cluster.FreezeStateMachine(sick, TimeSpan.FromHours(1));
+        _ = cluster.Invoke(sick, AcquireAsync);
+        cluster.RunFor(Seconds(2));
+        if (waitsAlready) cluster.FreezeStateMachine(sick, TimeSpan.FromHours(1));
+        cluster.Await(cluster.Invoke(client, _ => first.DisposeAsync().AsTask()));
+
+        // The first turn waits for the grant that the follower never sees, and no later one for a new request of it.
+        for (var turn = 0; turn < 30; turn++)
+        {
+            var handle = cluster.Await(cluster.Invoke(client, AcquireAsync), turn == 0 ? Seconds(12) : Seconds(0.5));
+            cluster.RunFor(Seconds(1));
+            cluster.Await(cluster.Invoke(client, _ => handle.DisposeAsync().AsTask()));
+        }
+    }
+
+    [Fact]
+    public void Revoked_holder_notices_it_and_the_next_starts_when_the_lease_has_expired()
+    {
+        using var cluster = Start();
+        var first = cluster.Await(cluster.Invoke(cluster.AddClient("w1", Register), AcquireAsync));
+        var next = cluster.Invoke(cluster.AddClient("w2", Register), AcquireAsync);
+        cluster.RunFor(Seconds(5));
+        var row = cluster.Await(Operate(operations => operations.DescribePartsAsync(maxRows: 1, default)))[0].Rows[0];
+        Assert.Equal(["w1", "00:00:05"], [row[4], row[5]]);
+        Assert.True(LeaseId.TryParse(row[6], out var lease));
+
+        cluster.Await(Operate(operations => operations.RevokeLeaseAsync("locks", lease)));
+
+        cluster.RunFor(Seconds(1));
+        Assert.True(first.HandleLostToken.IsCancellationRequested);
+        cluster.RunFor(Seconds(8));
+        Assert.False(next.IsCompleted);
+        Assert.True(cluster.Await(next, Seconds(2)).FencingToken > first.FencingToken);
+
+        T Operate<T>(Func<RaftOperations, T> call) =>
+            cluster.Invoke(cluster.Nodes[0], own => call(own.GetRequiredService<RaftOperations>()));
+    }
+
     private static SimulatedCluster Start(Action<IServiceCollection>? register = null)
     {
         var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithServices((_, services) => (register ?? AddNode)(services));

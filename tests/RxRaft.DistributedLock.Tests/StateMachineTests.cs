@@ -39,9 +39,11 @@ public sealed class StateMachineTests
     [Fact]
     public void Operators_see_each_holder_with_the_number_of_its_waiters()
     {
-        var holders = Assert.Single(LockStateMachine.Part.Describe(Apply(LockTable.Empty, Acquire(1, "a"), Acquire(2, "a"))));
+        var table = Apply(LockTable.Empty, Acquire(1, "a") with { Process = "web-1/Shop/7" }, Acquire(2, "a"));
 
-        Assert.Equal(["a", "Exclusive", $"{Guid.Empty}", "1", "1"], Assert.Single(holders.Rows));
+        var holders = Assert.Single(LockStateMachine.Part.Describe(table, default(DateTimeOffset).AddSeconds(75)));
+
+        Assert.Equal(["a", "Exclusive", "1", "1", "web-1/Shop/7", "00:01:15", $"{Guid.Empty}/1"], Assert.Single(holders.Rows));
     }
 
     [Fact]
@@ -191,7 +193,7 @@ public sealed class StateMachineTests
         commands.Aggregate(table, (current, command) => Machine.Apply(current, command, default).State);
 
     private static long[] GetMissing(LockTable table, LockCommand renew, ApplyContext context = default) =>
-        [.. Machine.Unwrap(Machine.Apply(table, renew, context).Result).Map(id => id.Number)];
+        [.. Machine.Unwrap(Machine.Apply(table, renew, context).Result).Refused];
 
     private static LockCommand Renew(Guid holder, Grant[] known, long seenToken = 0) =>
         Machine.Wrap(new LeaseCommand.Renew(holder, new(known.Select(grant => new LeaseClaim(grant.Number, grant.Token))), seenToken));
@@ -245,7 +247,7 @@ public sealed class StateMachineTests
         public (LockTable State, LockResult Result) Apply(LockTable state, LockCommand command, ApplyContext context)
         {
             applied.Add((SimulatedLocks.TableComparer.GetHashCode(state), command));
-            return Machine.Apply(state, command, context with { ElapsedTime = GetTime(state), Term = default, Index = default });
+            return Machine.Apply(state, command, new() { FeatureLevel = context.FeatureLevel, ElapsedTime = GetTime(state) });
         }
 
         public bool HasApplied(LockTable state, LockCommand command) =>
@@ -277,17 +279,18 @@ public sealed class StateMachineTests
         {
             var (all, counter, now) = (state.Requests.Values.ToList(), state.Leases.LastToken, GetTime(state));
             var deadlines = state.Leases.Entries.ToDictionary(lease => lease.Key, lease => lease.Value.Deadline);
+            var required = state.Leases.Entries.ToDictionary(lease => lease.Key, lease => lease.Value.RequiredToken);
             var result = command switch
             {
                 LockCommand.Acquire acquire => Acquire(acquire),
                 LockCommand.Release(var key, _) => Release(key),
-                LockCommand.ForLeases(LeaseCommand.Renew(var holder, var claims, _)) =>
-                    new LockResult.OfLeases(claims.Map(claim => new LeaseId(holder, claim.Number)).Filter(key => !Renew(key))),
+                LockCommand.ForLeases(LeaseCommand.Renew(var holder, var claims, _)) => Renew(holder, claims),
                 LockCommand.ForLeases(LeaseCommand.SetDeadlines(var silent)) => SetDeadline(silent[0]),
                 _ => Expire(),
             };
             var leases = all.ToImmutableSortedDictionary(request => request.Key, request => new LeaseEntry(
-                Expiry, deadlines.GetValueOrDefault(request.Key, now + Expiry), FirstToken: request.Token, LastToken: request.Token));
+                Expiry, deadlines.GetValueOrDefault(request.Key, now + Expiry), Process: "", Since: default, FirstToken: request.Token,
+                LastToken: request.Token, RequiredToken: required.GetValueOrDefault(request.Key)));
             return (LockTable.FromSnapshot(new(new() { LastToken = counter, Entries = leases }, [.. all])), result);
 
             List<LockRequest> GetQueue(LockTarget target) =>
@@ -322,22 +325,30 @@ public sealed class StateMachineTests
                 };
             }
 
-            bool Renew(LeaseId key)
+            LockResult Renew(Guid holder, Arr<LeaseClaim> claims)
             {
-                if (deadlines.ContainsKey(key)) deadlines[key] = TimeSpan.MaxValue;
-                return deadlines.ContainsKey(key);
+                var (refused, outdated) = (new List<long>(), new List<long>());
+                foreach (var (number, token) in claims)
+                {
+                    var key = new LeaseId(holder, number);
+                    if (!deadlines.ContainsKey(key)) refused.Add(number);
+                    else if (token < required[key]) outdated.Add(number);
+                    else (deadlines[key], required[key]) = (TimeSpan.MaxValue, all.Single(request => request.Key == key).Token);
+                }
+
+                return new LockResult.OfLeases(new() { Refused = new(refused), Outdated = new(outdated) });
             }
 
             LockResult SetDeadline(SilentLease silent)
             {
                 if (deadlines.GetValueOrDefault(silent.Id) == TimeSpan.MaxValue) deadlines[silent.Id] = now + silent.Remaining;
-                return new LockResult.OfLeases([]);
+                return new LockResult.OfLeases(LeaseResult.Done);
             }
 
             LockResult Expire()
             {
                 Remove([.. all.Where(request => deadlines[request.Key] <= now).OrderBy(request => (deadlines[request.Key], request.Key))]);
-                return new LockResult.OfLeases([]);
+                return new LockResult.OfLeases(LeaseResult.Done);
             }
 
             void Remove(List<LockRequest> ended)

@@ -66,7 +66,7 @@ public sealed class PartExamples
         var total = new RaftQuery<ImmutableDictionary<string, long>, long>("total", accounts => accounts.Values.Sum());
         var bank = new RaftPart<ImmutableDictionary<string, long>, Deposit, long>("bank", new Bank(), total)
         {
-            Describe = accounts => [new("accounts", ["name", "balance"], accounts.Select(pair => new[] { pair.Key, $"{pair.Value}" }))],
+            Describe = (state, now) => [new("accounts", ["name", "balance"], state.Select(pair => new[] { pair.Key, $"{pair.Value}" }))],
         };
         builder.Services.AddRaft(builder.Configuration.GetSection("Raft")).AddPart(bank);
         // end

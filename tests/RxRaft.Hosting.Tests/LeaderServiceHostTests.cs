@@ -55,27 +55,15 @@ public sealed class LeaderServiceHostTests
             builder.Services.AddSingleton(runs);
             builder.Services.AddRaft(raft).AddLeaderService<FailsOnce>();
             builder.Services.Configure<HostOptions>(options => options.ServicesStartConcurrently = true);
-        }, ("LeaderServiceRestartDelay", "00:00:00.010"));
+        });
 
         var (first, second) = (await runs.WaitForNext(), await runs.WaitForNext());
 
         Assert.Equal(first, second);
         Assert.Equal(2, runs.InstanceCount);
         var record = Assert.Single(hosts.GetLogRecords(), record => record.Level is LogLevel.Error);
-        Assert.Contains("FailsOnce failed: S1 leads", record.Message, StringComparison.Ordinal);
+        Assert.Contains("The work of FailsOnce in T", record.Message, StringComparison.Ordinal);
         Assert.Equal("once", record.Exception?.Message);
-    }
-
-    [Fact]
-    public async Task Host_stops_without_waiting_for_the_restart_delay()
-    {
-        await using var hosts = await StartHosts<FailsOnce>(
-            1, ("LeaderServiceRestartDelay", "23:00:00"), ("LeadershipTransferTimeout", "23:00:00"));
-        await runs.WaitForNext();
-
-        await hosts.First.StopAsync().WaitAsync(TestHosts.MaxWait);
-
-        Assert.True(hosts.GetService<RaftNode>().Completion.IsCompleted);
     }
 
     [Fact]
@@ -85,7 +73,7 @@ public sealed class LeaderServiceHostTests
         {
             builder.Services.AddSingleton(runs).AddSingleton<FailsOnce>();
             builder.Services.AddRaft(raft).AddLeaderService<FailsOnce>();
-        }, ("LeaderServiceRestartDelay", "00:00:00.010"));
+        });
 
         await runs.WaitForNext();
         await runs.WaitForNext();
@@ -96,7 +84,7 @@ public sealed class LeaderServiceHostTests
     [Fact]
     public async Task Leader_service_that_fails_to_dispose_is_logged_and_runs_again()
     {
-        await using var hosts = await StartHosts<FailsToDisposeOnce>(1, ("LeaderServiceRestartDelay", "00:00:00.010"));
+        await using var hosts = await StartHosts<FailsToDisposeOnce>(1);
 
         Assert.Equal(await runs.WaitForNext(), await runs.WaitForNext());
         var record = Assert.Single(hosts.GetLogRecords(), record => record.Level is LogLevel.Error);

@@ -1,5 +1,8 @@
 using System.Linq;
 using System.Net.Http;
+using System.Reactive.Concurrency;
+using System.Reactive.Linq;
+using System.Text.RegularExpressions;
 using System.Threading;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -47,6 +50,29 @@ public sealed class DataCommandTests(DataCommandTests.Service service) : IClassF
 
         Assert.Contains("Part settings: feature level 1.", (await Run("status")).Lines);
         Assert.Matches(@"settings: values\s+KEY +VALUE\s+Colour +green", (await Run("parts")).Output);
+    }
+
+    [Fact]
+    public async Task Lease_of_a_worker_is_shown_with_its_process_and_can_be_revoked()
+    {
+        await using var group = service.App.Services.GetRequiredService<RaftWorkers>().Join("g");
+        await group.Members.FirstAsync(members => members.Count == 1).Timeout(TimeSpan.FromMinutes(1)).ObserveOn(TaskPoolScheduler.Default);
+        var row = Regex.Match((await Run("parts", "workers")).Output, @"(\S+/\d+) +00:\d\d:\d\d +(\S+)");
+        Assert.Equal($"{Environment.MachineName}/{AppDomain.CurrentDomain.FriendlyName}/{Environment.ProcessId}", row.Groups[1].Value);
+
+        (await Run("revoke", "workers", row.Groups[2].Value)).Succeeds("Revoked");
+
+        (await Run("parts", "workers")).Succeeds($"{row.Groups[2].Value} (revoked)");
+    }
+
+    [Fact]
+    public async Task Wrong_part_or_lease_is_named()
+    {
+        var unknown = $"{Guid.Empty}/1";
+
+        (await Run("revoke", "workers", unknown)).Fails(ExitCode.Refused, "has no lease");
+        (await Run("revoke", "settings", unknown)).Fails(ExitCode.Refused, "has no part 'settings' with leases");
+        (await Run("revoke", "workers", "invoices")).Fails(ExitCode.Usage, "a lease as the tables of the parts show it");
     }
 
     [Fact]
@@ -114,7 +140,7 @@ public sealed class DataCommandTests(DataCommandTests.Service service) : IClassF
         string[] settings = ["Cluster=data", "Id=1", $"Listen={address}", $"Peers:1={address}", "AllowInMemoryStorage=true", .. more];
         var builder = WebApplication.CreateEmptyBuilder(new() { Args = [.. settings.Select(setting => $"--Raft:{setting}")] });
         builder.WebHost.UseKestrelCore().UseUrls($"http://{FreePorts.GetEndPoint()}");
-        builder.Services.AddRouting().AddRaft(builder.Configuration.GetSection("Raft"), new Text()).AddSettings();
+        builder.Services.AddRouting().AddRaft(builder.Configuration.GetSection("Raft"), new Text()).AddSettings().AddWorkers();
         return builder;
     }
 

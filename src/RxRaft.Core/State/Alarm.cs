@@ -123,12 +123,10 @@ public enum AlarmKind
     /// </remarks>
     NoLeaderWork = 25,
 
-    /// <summary>
-    /// Leader work has failed and was not started again, has kept failing for a minute, or still runs 10 s after its cancellation.
-    /// </summary>
+    /// <summary>Leader work has kept failing for 10 s, or still runs 10 s after its cancellation.</summary>
     /// <remarks>
-    /// Remove the cause and restart the process, because no other node does that work while this one leads. A leader service that keeps
-    /// failing needs no restart: its alarm ends when it has run for 2 minutes.
+    /// Remove the cause, or run <c>rxraft transfer</c> if it lies in this process: no other node does that work while this one leads. The
+    /// alarm ends when a run has lasted 10 s longer than the last one that failed. Work that ignores its token needs a restart.
     /// </remarks>
     LeaderWorkStuck = 26,
 
@@ -150,4 +148,11 @@ public enum AlarmKind
     /// <summary>A file of the log is damaged. The node still works from its memory, but could not start again.</summary>
     /// <remarks>Replace this node like one with a lost disk, before you restart any other.</remarks>
     LogDamaged = 32,
+
+    /// <summary>The leader has seen for 30 s that partitions of the named group of workers have no owner, keep failing, or hang.</summary>
+    /// <remarks>
+    /// Start a worker, or remove the cause that the logs of the workers name. If work hangs, restart the named process, or end its lease
+    /// with <c>rxraft revoke</c>. A group whose last member has died is forgotten after an hour.
+    /// </remarks>
+    PartitionsUnserved = 40,
 }

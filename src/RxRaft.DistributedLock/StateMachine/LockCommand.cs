@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using LanguageExt;
 using RxRaft.Hosting;
 
 namespace RxRaft.DistributedLock;
@@ -13,7 +12,11 @@ internal abstract record LockCommand
     public long SeenToken { get; init; }
 
     /// <summary>Takes a lock, or with <paramref name="Waits"/> a place in its queue. Both last for the lifetime, unless renewed.</summary>
-    public sealed record Acquire(LeaseId Key, LockTarget Target, TimeSpan Lifetime, bool Waits) : LockCommand;
+    public sealed record Acquire(LeaseId Key, LockTarget Target, TimeSpan Lifetime, bool Waits) : LockCommand
+    {
+        /// <summary>See <see cref="LeaseKeeper.Process"/>.</summary>
+        public string Process { get; init; } = "";
+    }
 
     /// <summary>Ends a request. If its <see cref="Acquire"/> has not arrived yet, that is refused during the lifetime.</summary>
     public sealed record Release(LeaseId Key, TimeSpan Lifetime) : LockCommand;
@@ -36,7 +39,7 @@ internal abstract record LockResult
     /// <summary>The request is wrong, or exceeds a limit.</summary>
     public sealed record Rejected(string Reason) : LockResult;
 
-    public sealed record OfLeases(Arr<LeaseId> Ids) : LockResult;
+    public sealed record OfLeases(LeaseResult Result) : LockResult;
 
     public sealed record Released : LockResult
     {

@@ -1,6 +1,5 @@
 using System.Buffers;
 using Google.Protobuf;
-using LanguageExt;
 using RxRaft.Hosting;
 using CommandKind = RxRaft.DistributedLock.Wire.Command.KindOneofCase;
 using ResultKind = RxRaft.DistributedLock.Wire.Result.KindOneofCase;
@@ -13,7 +12,7 @@ internal sealed class LockSerializer : ISerializer<LockCommand>, ISerializer<Loc
     public static readonly LockSerializer Instance = new();
 
     private static readonly SystemTextJsonSerializer<LeaseCommand> LeaseCommands = new();
-    private static readonly SystemTextJsonSerializer<Arr<LeaseId>> LeaseIds = new();
+    private static readonly SystemTextJsonSerializer<LeaseResult> LeaseResults = new();
 
     public void Serialize(LockCommand value, IBufferWriter<byte> writer)
     {
@@ -34,7 +33,7 @@ internal sealed class LockSerializer : ISerializer<LockCommand>, ISerializer<Loc
 
     private static Wire.Command ToMessage(LockCommand command) => command switch
     {
-        LockCommand.Acquire(var key, var target, var lifetime, var waits) => new()
+        LockCommand.Acquire(var key, var target, var lifetime, var waits) { Process: var process } => new()
         {
             Client = ToBytes(key.Holder),
             Acquire = new()
@@ -45,6 +44,7 @@ internal sealed class LockSerializer : ISerializer<LockCommand>, ISerializer<Loc
                 MaxCount = target.MaxCount,
                 Lifetime = lifetime.Ticks,
                 Waits = waits,
+                Process = process,
             },
         },
         LockCommand.Release(var key, var lifetime) =>
@@ -57,7 +57,8 @@ internal sealed class LockSerializer : ISerializer<LockCommand>, ISerializer<Loc
     {
         CommandKind.Acquire when message.Acquire is var acquire => new LockCommand.Acquire(
             new(GetClient(message), acquire.Number), new(acquire.Name, (LockMode)acquire.Mode, acquire.MaxCount), new(acquire.Lifetime),
-            acquire.Waits),
+            acquire.Waits)
+        { Process = acquire.Process },
         CommandKind.Release => new LockCommand.Release(new(GetClient(message), message.Release.Number), new(message.Release.Lifetime)),
         CommandKind.Leases => new LockCommand.ForLeases(LeaseCommands.Deserialize(message.Leases.Memory)),
         _ => throw new FormatException("This version of RxRaft.DistributedLock does not know the kind of the command"),
@@ -69,7 +70,7 @@ internal sealed class LockSerializer : ISerializer<LockCommand>, ISerializer<Loc
         LockResult.Queued => new() { Queued = true },
         LockResult.Refused => new() { Refused = true },
         LockResult.Rejected(var reason) => new() { Rejected = reason },
-        LockResult.OfLeases(var ids) => new() { Leases = ToBytes(LeaseIds, ids) },
+        LockResult.OfLeases(var inner) => new() { Leases = ToBytes(LeaseResults, inner) },
         LockResult.Released { Grants: [] } => new() { Released = new() },
         LockResult.Released released => new() { Released = new() { Grants = { released.Grants.Select(ToMessage) } } },
         _ => throw new ArgumentOutOfRangeException(nameof(result)),
@@ -81,7 +82,7 @@ internal sealed class LockSerializer : ISerializer<LockCommand>, ISerializer<Loc
         ResultKind.Queued => new LockResult.Queued(),
         ResultKind.Refused => new LockResult.Refused(),
         ResultKind.Rejected => new LockResult.Rejected(message.Rejected),
-        ResultKind.Leases => new LockResult.OfLeases(LeaseIds.Deserialize(message.Leases.Memory)),
+        ResultKind.Leases => new LockResult.OfLeases(LeaseResults.Deserialize(message.Leases.Memory)),
         ResultKind.Released when message.Released.Grants is [] => LockResult.Released.WithoutGrants,
         ResultKind.Released => new LockResult.Released { Grants = [.. message.Released.Grants.Select(FromMessage)] },
         _ => throw new FormatException("This version of RxRaft.DistributedLock does not know the kind of the result"),

@@ -35,7 +35,7 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : ILeaseStateM
 
     public LockCommand Wrap(LeaseCommand command) => new LockCommand.ForLeases(command);
 
-    public IReadOnlyList<LeaseId> Unwrap(LockResult result) => ((LockResult.OfLeases)result).Ids;
+    public LeaseResult Unwrap(LockResult result) => ((LockResult.OfLeases)result).Result;
 
     public Option<Timer<LockCommand>> GetNextTimer(LockTable state) => state.Leases.GetNextTimer(Wrap);
 
@@ -54,15 +54,15 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : ILeaseStateM
         };
     }
 
-    private static IEnumerable<PartTable> Describe(LockTable table) =>
+    private static IEnumerable<PartTable> Describe(LockTable table, DateTimeOffset now) =>
     [
-        new("holders", ["name", "mode", "holder", "token", "waiters"],
+        new("holders", ["name", "mode", "token", "waiters", .. LeaseTable.Columns],
             from request in table.Requests.Values
             where request.Token > 0
             let target = request.Target!
             let waiters = table.Queues[target].Waiters.Count
             orderby request.Token
-            select new[] { target.Name, $"{target.Mode}", $"{request.Key.Holder}", $"{request.Token}", $"{waiters}" }),
+            select (string[])[target.Name, $"{target.Mode}", $"{request.Token}", $"{waiters}", .. table.Leases.Describe(request.Key, now)]),
     ];
 
     /// <summary>Ends all waits if the tokens have gone back. Holders stay until they expire, because they may still be at work.</summary>
@@ -84,7 +84,7 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : ILeaseStateM
         // All are removed first, so that no lock goes to a waiter that has expired as well.
         var rest = expired.Aggregate(SetLeases(table, leases), (current, request) => current.Remove(request));
         var granted = targets.Aggregate(rest, GrantToWaiters);
-        return (granted with { ExpiredCount = table.ExpiredCount + targets.Count }, new LockResult.OfLeases(new(result)));
+        return (granted with { ExpiredCount = table.ExpiredCount + targets.Count }, new LockResult.OfLeases(result));
     }
 
     private static LockTable GrantToWaiters(LockTable table, LockTarget target)
@@ -113,7 +113,10 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : ILeaseStateM
     }
 
     private static LockTable BlockKey(LockTable table, LockCommand.Release release, ApplyContext context) =>
-        table.Add(new(release.Key, Target: null, Arrival: 0)) with { Leases = table.Leases.Grant(release.Key, release.Lifetime, context) };
+        table.Add(new(release.Key, Target: null, Arrival: 0)) with
+        {
+            Leases = table.Leases.Grant(release.Key, release.Lifetime, process: "", context),
+        };
 
     private (LockTable, LockResult) Acquire(LockTable table, LockCommand.Acquire acquire, ApplyContext context)
     {
@@ -135,7 +138,7 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : ILeaseStateM
 
         var number = table.Leases.LastToken + 1;
         var request = new LockRequest(key, target, number, Token: isFree ? number : 0, HasWaited: !isFree);
-        var granted = table.Leases.Grant(key, lifetime, context);
+        var granted = table.Leases.Grant(key, lifetime, acquire.Process, context);
         var leases = isFree ? granted.IssueToken(key) : granted with { LastToken = number };
         return (table.Add(request) with { Leases = leases }, isFree ? new LockResult.Granted(number) : new LockResult.Queued());
 

@@ -7,6 +7,9 @@ internal interface IProcessEnvironment
 {
     INetwork Network { get; }
 
+    /// <inheritdoc cref="LeaseKeeper.Process"/>
+    string ProcessName { get; }
+
     /// <summary>The clock for timeouts. It is not that of the application, which may be a fake.</summary>
     TimeProvider Time { get; }
 
@@ -20,7 +23,12 @@ internal interface IProcessEnvironment
 /// <summary>The real process.</summary>
 internal sealed class SystemProcess : IProcessEnvironment
 {
+    public static string Name { get; } =
+        TextFormat.Invariant($"{Environment.MachineName}/{AppDomain.CurrentDomain.FriendlyName}/{Environment.ProcessId}");
+
     public INetwork Network => SocketNetwork.Default;
+
+    public string ProcessName => Name;
 
     public TimeProvider Time => TimeProvider.System;
 

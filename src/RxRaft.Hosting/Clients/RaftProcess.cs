@@ -24,6 +24,9 @@ public sealed class RaftProcess : IDisposable
     /// <inheritdoc cref="IProcessEnvironment.Time"/>
     internal TimeProvider Time => environment.Time;
 
+    /// <inheritdoc cref="IProcessEnvironment.ProcessName"/>
+    internal string Name => environment.ProcessName;
+
     /// <summary>Returns a new random id. In a simulation, the seed repeats it.</summary>
     public Guid CreateId() => environment.CreateId();
 

@@ -1,11 +1,9 @@
-using System.Collections.Generic;
-
 namespace RxRaft.Hosting;
 
 /// <summary>The state machine of a part in which something lasts only while a process lives. Add it with <c>AddLeasePart</c>.</summary>
 /// <typeparam name="TState">Contains a <see cref="LeaseTable"/>.</typeparam>
 /// <typeparam name="TCommand">One of them carries a <see cref="LeaseCommand"/> to <see cref="LeaseTable.Apply"/>.</typeparam>
-/// <typeparam name="TResult">The result of that command carries the ids that the table has returned.</typeparam>
+/// <typeparam name="TResult">The result of that command carries the <see cref="LeaseResult"/>.</typeparam>
 public interface ILeaseStateMachine<TState, TCommand, TResult> : IStateMachine<TState, TCommand, TResult>
 {
     /// <summary>How often holders renew, from 3 to 100. With more, they outlast longer outages. By default 3.</summary>
@@ -17,6 +15,6 @@ public interface ILeaseStateMachine<TState, TCommand, TResult> : IStateMachine<T
     /// <summary>Returns the command that carries one for the leases.</summary>
     TCommand Wrap(LeaseCommand command);
 
-    /// <summary>Returns the ids in the result of such a command.</summary>
-    IReadOnlyList<LeaseId> Unwrap(TResult result);
+    /// <summary>Returns what the result of such a command carries.</summary>
+    LeaseResult Unwrap(TResult result);
 }

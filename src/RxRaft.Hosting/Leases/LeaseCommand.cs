@@ -4,6 +4,7 @@ namespace RxRaft.Hosting;
 
 /// <summary>A command for a <see cref="LeaseTable"/>. RxRaft creates it; a state machine passes it on. Serialize it as JSON.</summary>
 [JsonDerivedType(typeof(Renew), "renew"), JsonDerivedType(typeof(SetDeadlines), "deadlines"), JsonDerivedType(typeof(Expire), "expire")]
+[JsonDerivedType(typeof(Revoke), "revoke")]
 public abstract record LeaseCommand
 {
     private LeaseCommand() { }
@@ -17,11 +18,24 @@ public abstract record LeaseCommand
 
     /// <summary>Ends all leases whose deadline has passed.</summary>
     internal sealed record Expire : LeaseCommand;
+
+    /// <summary>Refuses all further renewals of a lease. It stays until it expires, because its holder may still rely on it.</summary>
+    internal sealed record Revoke(LeaseId Id) : LeaseCommand;
 }
 
-/// <summary>A lease as its holder knows it.</summary>
-/// <param name="Token">Its latest fencing token, or 0. After a loss of data, the cluster may know other ones.</param>
-internal readonly record struct LeaseClaim(long Number, long Token);
+/// <summary>The result of a <see cref="LeaseCommand"/>. A state machine passes it on. Serialize it as JSON.</summary>
+public sealed record LeaseResult
+{
+    internal static readonly LeaseResult Done = new();
+
+    /// <summary>The numbers of the leases that the cluster does not have, or no longer renews.</summary>
+    [JsonInclude]
+    internal Arr<long> Refused { get; init; }
+
+    /// <summary>The numbers of the leases that were not renewed this time, because their holder does not know its latest token.</summary>
+    [JsonInclude]
+    internal Arr<long> Outdated { get; init; }
+}
 
 /// <param name="Version">Nothing happens if the lease has another <see cref="LeaseEntry.Version"/> by now.</param>
 /// <param name="Remaining">For how long the holder may still rely on the lease.</param>

@@ -1,4 +1,3 @@
-using System.Collections.Generic;
 using System.Reactive.Concurrency;
 using System.Threading;
 using System.Threading.Tasks;
@@ -8,10 +7,10 @@ namespace RxRaft.Hosting;
 
 /// <summary>The two ways in which a <see cref="LeaseKeeper"/> renews. Their tasks complete without the thread pool.</summary>
 /// <param name="RenewInMemory">Asks one node, once. Returns the numbers of the leases that were renewed.</param>
-/// <param name="RenewInLog">Returns the leases that were not renewed, and are lost.</param>
+/// <param name="RenewInLog">Returns the leases that were not renewed.</param>
 internal sealed record LeaseConnection(
     Func<LeaseCommand.Renew, CancellationToken, Task<long[]>> RenewInMemory,
-    Func<LeaseCommand.Renew, CancellationToken, Task<IReadOnlyList<LeaseId>>> RenewInLog)
+    Func<LeaseCommand.Renew, CancellationToken, Task<LeaseResult>> RenewInLog)
 {
     public static LeaseConnection ForRemote<TState, TCommand, TResult>(
         RemoteClient<TState, TCommand, TResult> client, ILeaseStateMachine<TState, TCommand, TResult> machine, IScheduler scheduler)

@@ -34,7 +34,7 @@ public sealed class LeaseHandle : IDisposable
 
     internal Action<string> OnLost { get; }
 
-    /// <summary>Set within the lock of the keeper, a moment before the token is cancelled.</summary>
+    /// <summary>Set within a step of the keeper, a moment before the token is cancelled.</summary>
     internal bool IsLost { get; set; }
 
     internal bool IsAbandoned { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
@@ -43,7 +43,7 @@ public sealed class LeaseHandle : IDisposable
     public void Confirm() => keeper.Step(new LeaseInput.Confirmed(Id.Number));
 
     /// <summary>Asks for the call of <c>onHeld</c>, which follows once the lease is confirmed and has half of its time left.</summary>
-    /// <param name="fencingToken">The latest one that was issued to the lease, or 0. Call this again for later ones.</param>
+    /// <param name="fencingToken">The latest one that was issued to the lease, or 0. Call this for each one, or the lease expires.</param>
     /// <remarks>Until it is held, a lease is lost only when the cluster says so. That lets a waiter keep its place in an outage.</remarks>
     public void Hold(long fencingToken) => keeper.Step(new LeaseInput.Wanted(Id.Number, fencingToken));
 

@@ -18,12 +18,22 @@ public readonly record struct LeaseId(Guid Holder, long Number) : IComparable<Le
     /// <summary>Returns the holder, a slash and the number.</summary>
     public override string ToString() => TextFormat.Invariant($"{Holder}/{Number}");
 
+    /// <summary>Reads the text of <see cref="ToString"/>.</summary>
+    /// <returns>False if the text is null or has another form.</returns>
+    public static bool TryParse(string? text, out LeaseId id)
+    {
+        id = default;
+        if (text?.Split('/') is not [var first, var second]) return false;
+        if (!Guid.TryParse(first, out var holder) || !long.TryParse(second, CultureInfo.InvariantCulture, out var number)) return false;
+
+        id = new(holder, number);
+        return true;
+    }
+
     private sealed class Converter : JsonConverter<LeaseId>
     {
         public override LeaseId Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-            reader.GetString()?.Split('/') is [var holder, var number]
-                ? new(Guid.Parse(holder), long.Parse(number, CultureInfo.InvariantCulture))
-                : throw new JsonException("The id of a lease needs a holder, a slash and a number");
+            TryParse(reader.GetString(), out var id) ? id : throw new JsonException("The id of a lease needs the form holder/number");
 
         public override LeaseId ReadAsPropertyName(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
             Read(ref reader, typeToConvert, options);

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Collections.Generic;
 using System.Linq;
 using System.Reactive.Concurrency;
-using System.Reactive.Disposables;
 using System.Threading;
 using System.Threading.Tasks;
 using RxRaft.Client;
@@ -15,31 +14,37 @@ public sealed class LeaseKeeper : IDisposable
 {
     private readonly Lock gate = new();
     private readonly ConcurrentDictionary<long, LeaseHandle> handles = [];
-    private readonly SerialDisposable timer = new();
+    private readonly ReducerRunner<LeaseSchedule, LeaseInput, LeaseEffect> runner;
     private readonly LeaseConnection connection;
     private readonly IScheduler scheduler;
     private readonly IStopwatch clock;
-    private volatile LeaseSchedule schedule;
-    private TimeSpan timerDue = TimeSpan.MaxValue;
     private long lastNumber;
+    private bool isDisposed;
 
-    internal LeaseKeeper(LeaseConnection connection, Guid holder, LeaseOptions options, int renewalsPerLifetime, IScheduler scheduler)
+    internal LeaseKeeper(
+        LeaseConnection connection, Guid holder, string process, LeaseOptions options, int renewalsPerLifetime, IScheduler scheduler)
     {
-        (this.connection, this.scheduler, Holder, Lifetime) = (connection, scheduler, holder, options.Lifetime);
+        (this.connection, this.scheduler, Holder, Process, Lifetime) = (connection, scheduler, holder, process, options.Lifetime);
         clock = scheduler.StartStopwatch();
-        schedule = LeaseSchedule.Create(options.Lifetime, options.ClockDriftBound, renewalsPerLifetime);
+        var schedule = LeaseSchedule.Create(options.Lifetime, options.ClockDriftBound, renewalsPerLifetime);
+        runner = new(scheduler, () => Now, schedule, CreateTick, Execute);
     }
 
     /// <summary>The random first part of the ids of its leases.</summary>
     public Guid Holder { get; }
 
+    /// <summary>The host, the program and the process id, as in <c>web-1/Shop/4711</c>. For <see cref="LeaseTable.Grant"/>.</summary>
+    public string Process { get; }
+
     /// <summary>The lifetime that commands must pass to <see cref="LeaseTable.Grant"/>.</summary>
     public TimeSpan Lifetime { get; }
 
     /// <summary>The highest fencing token of its leases so far, or 0. It shows the cluster if its tokens have gone back.</summary>
-    public long SeenToken => schedule.SeenToken;
+    public long SeenToken => Schedule.SeenToken;
 
-    internal LeaseSchedule Schedule => schedule;
+    internal LeaseSchedule Schedule => runner.State;
+
+    internal MonotonicTime Now => new(clock.Elapsed);
 
     /// <summary>Creates a keeper in a process without a host.</summary>
     /// <param name="client">A client of a part that the nodes have added with <c>AddLeasePart</c>.</param>
@@ -56,7 +61,7 @@ public sealed class LeaseKeeper : IDisposable
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(scheduler);
         var connection = LeaseConnection.ForRemote(client, stateMachine, scheduler);
-        return new(connection, Guid.NewGuid(), options, stateMachine.RenewalsPerLifetime, scheduler);
+        return new(connection, Guid.NewGuid(), SystemProcess.Name, options, stateMachine.RenewalsPerLifetime, scheduler);
     }
 
     /// <summary>Adds a lease. Its time counts from now, so call this just before you propose the command that grants it.</summary>
@@ -70,7 +75,7 @@ public sealed class LeaseKeeper : IDisposable
         ArgumentNullException.ThrowIfNull(onLost);
         lock (gate)
         {
-            ObjectDisposedException.ThrowIf(timer.IsDisposed, this);
+            ObjectDisposedException.ThrowIf(isDisposed, this);
             Step(new LeaseInput.Added(++lastNumber));
             return handles[lastNumber] = new(this, new(Holder, lastNumber), onHeld, onLost);
         }
@@ -79,8 +84,9 @@ public sealed class LeaseKeeper : IDisposable
     /// <summary>Loses all leases. They are left to expire, because their holders may still be at work.</summary>
     public void Dispose()
     {
-        lock (gate) timer.Dispose();
-        Step(new LeaseInput.Ended([.. schedule.Leases.Keys], "its host or provider was disposed"));
+        lock (gate) isDisposed = true;
+        Step(new LeaseInput.Ended(Schedule.Leases.Keys.ToSeq().Strict(), "its host or provider was disposed"));
+        runner.Dispose();
     }
 
     internal void Remove(LeaseHandle handle)
@@ -91,18 +97,19 @@ public sealed class LeaseKeeper : IDisposable
 
     internal void EndIfOverdue(LeaseHandle handle)
     {
-        if (schedule.Leases.GetValueOrDefault(handle.Id.Number)?.IsOverdue(clock.Elapsed) == true)
-            Step(new LeaseInput.Ended([handle.Id.Number], "its time is over, probably because the process was paused"));
+        var lease = Schedule.Leases.Find(handle.Id.Number).Case as LocalLease;
+        if (lease?.IsOverdue(Now) == false) return;
 
-        // Another thread may have ended the lease, but not cancelled its token yet.
-        lock (gate)
-            if (!handle.IsLost) return;
-        _ = handle.LostSource.CancelAsync();
+        // Also without a lease: the step waits for another thread that is ending it.
+        Step(new LeaseInput.Ended(Seq1(handle.Id.Number), "its time is over, probably because the process was paused"));
+
+        // That thread may not have cancelled the token yet.
+        if (handle.IsLost) _ = handle.LostSource.CancelAsync();
     }
 
     internal Task RenewAsync(long number, CancellationToken cancellationToken)
     {
-        if (schedule.Leases.GetValueOrDefault(number) is not { } lease) return Task.CompletedTask;
+        if (Schedule.Leases.Find(number).Case is not LocalLease lease) return Task.CompletedTask;
 
         // The caller must not continue on the thread that renews.
         var options = scheduler is LocalScheduler ? TaskContinuationOptions.None : TaskContinuationOptions.ExecuteSynchronously;
@@ -112,47 +119,32 @@ public sealed class LeaseKeeper : IDisposable
             .WaitAsync(cancellationToken);
     }
 
-    internal void Step(LeaseInput input)
-    {
-        LeaseSchedule next;
-        lock (gate)
-        {
-            var now = clock.Elapsed;
-            schedule = next = schedule.Step(input, now);
-            if (input is LeaseInput.Tick || next.NextTick < timerDue) SetTimer(next.NextTick, now);
-            if (next.Effects.IsEmpty) return;
+    internal void Step(LeaseInput input) => runner.Step(input);
 
-            foreach (var handle in next.Effects.OfType<LeaseEffect.End>().SelectMany(FindHandles)) handle.IsLost = true;
-        }
+    private LeaseInput.Tick CreateTick() => new(toSeq(handles.Where(one => one.Value.IsAbandoned).Select(one => one.Key)).Strict());
 
-        foreach (var effect in next.Effects) Execute(effect);
-    }
-
-    private IEnumerable<LeaseHandle> FindHandles(LeaseEffect.End end) =>
-        end.Numbers.Select(number => handles.GetValueOrDefault(number)).OfType<LeaseHandle>();
-
-    private void SetTimer(TimeSpan due, TimeSpan now)
-    {
-        timerDue = due;
-        timer.Disposable = due == TimeSpan.MaxValue ? null : scheduler.Schedule(due - now, OnTimer);
-    }
-
-    private void OnTimer()
-    {
-        var abandoned = handles.Where(handle => handle.Value.IsAbandoned).Select(handle => handle.Key);
-        Step(new LeaseInput.Ended([.. abandoned], "its handle was collected as garbage without being disposed"));
-        Step(new LeaseInput.Tick());
-    }
-
+    /// <remarks>All effects run code that takes other locks, so they are deferred.</remarks>
     private void Execute(LeaseEffect effect)
     {
         switch (effect)
         {
-            case LeaseEffect.Renew(var claims): _ = TryRenewAsync(claims); break;
-            case LeaseEffect.Hold(var number, var token): handles.GetValueOrDefault(number)?.OnHeld(token); break;
-            case LeaseEffect.End end: ReportLoss([.. FindHandles(end)], end.Reason); break;
+            case LeaseEffect.Renew(var claims): runner.Defer(() => Renew(claims)); break;
+            case LeaseEffect.Hold(var number, var token): runner.Defer(() => handles.GetValueOrDefault(number)?.OnHeld(token)); break;
+            case LeaseEffect.End(var numbers, var reason): End(numbers, reason); break;
             default: throw Unreachable.Case(effect);
         }
+    }
+
+    private void Renew(Seq<LeaseClaim> claims)
+    {
+        foreach (var chunk in claims.Chunk(LeaseTable.LeasesPerCommand)) _ = TryRenewAsync(chunk);
+    }
+
+    private void End(Seq<long> numbers, string reason)
+    {
+        LeaseHandle[] lost = [.. numbers.AsEnumerable().Select(handles.GetValueOrDefault).OfType<LeaseHandle>()];
+        foreach (var handle in lost) handle.IsLost = true;
+        runner.Defer(() => ReportLoss(lost, reason));
     }
 
     private void ReportLoss(LeaseHandle[] lost, string reason)
@@ -168,12 +160,12 @@ public sealed class LeaseKeeper : IDisposable
 
     private async Task TryRenewAsync(LeaseClaim[] claims)
     {
-        var (sent, timeout) = (clock.Elapsed, new CancellationTokenSource());
-        using var limit = scheduler.Schedule(schedule.Duration, timeout.Cancel);
+        var (sent, timeout) = (Now, new CancellationTokenSource());
+        using var limit = scheduler.Schedule(Schedule.Duration, timeout.Cancel);
         try
         {
             var renewed = await connection.RenewInMemory(new(Holder, new(claims), SeenToken), timeout.Token).ContinueInline();
-            Step(new LeaseInput.Renewed(renewed, sent));
+            Step(new LeaseInput.Renewed(renewed.AsSeq(), sent));
             var rest = claims.ExceptBy(renewed, claim => claim.Number).Where(claim => handles.ContainsKey(claim.Number)).ToArray();
             if (rest is not []) await RenewInLogAsync(rest, timeout.Token).ContinueInline();
         }
@@ -185,9 +177,11 @@ public sealed class LeaseKeeper : IDisposable
 
     private async Task RenewInLogAsync(LeaseClaim[] claims, CancellationToken cancellationToken)
     {
-        var proposed = clock.Elapsed;
-        var refused = await connection.RenewInLog(new(Holder, new(claims), SeenToken), cancellationToken).ContinueInline();
-        Step(new LeaseInput.Ended([.. refused.Select(id => id.Number)], "the cluster has ended it, or was restored"));
-        Step(new LeaseInput.Renewed([.. claims.Select(claim => claim.Number)], proposed));
+        var proposed = Now;
+        var result = await connection.RenewInLog(new(Holder, new(claims), SeenToken), cancellationToken).ContinueInline();
+        var renewed = claims.Select(claim => claim.Number).Except(result.Outdated);
+        Step(new LeaseInput.Ended(toSeq(result.Refused), "the cluster has ended it, an operator has revoked it, or a backup was restored"));
+        Step(new LeaseInput.Renewed(toSeq(renewed).Strict(), proposed));
+        if (!result.Outdated.IsEmpty) Step(new LeaseInput.RenewalFailed());
     }
 }

@@ -79,6 +79,6 @@ public static class LeasePartExtensions
         }
 
         private LeaseKeeper CreateKeeper(LeaseConnection connection, RaftProcess process, LeaseOptions leases) =>
-            new(connection, process.CreateId(), leases, machine.RenewalsPerLifetime, process.LeaseScheduler);
+            new(connection, process.CreateId(), process.Name, leases, machine.RenewalsPerLifetime, process.LeaseScheduler);
     }
 }

@@ -22,6 +22,8 @@ public sealed record LeaseTable
     /// <summary>Keeps the commands for leases small.</summary>
     internal const int LeasesPerCommand = 1_000;
 
+    private const int MaxProcessLength = 200;
+
     /// <summary>A check for expiry reads all leases. The pause limits that work.</summary>
     private static readonly TimeSpan CheckPausePerLease = TimeSpan.FromMicroseconds(2);
 
@@ -49,11 +51,24 @@ public sealed record LeaseTable
     [JsonInclude]
     internal ImmutableSortedDictionary<LeaseId, LeaseEntry> Entries { get; init; } = ImmutableSortedDictionary<LeaseId, LeaseEntry>.Empty;
 
+    /// <summary>The date of the latest command. Only for the ages that operators see.</summary>
+    [JsonInclude]
+    internal DateTimeOffset Date { get; init; }
+
+    /// <summary>The headings for <c>Describe</c>: the process, the age and the id of a lease.</summary>
+    public static IReadOnlyList<string> Columns { get; } = ["process", "age", "lease"];
+
     /// <summary>Returns whether a lifetime is from 1 s to 1 h.</summary>
     public static bool IsValidLifetime(TimeSpan lifetime) => lifetime >= TimeSpan.FromSeconds(1) && lifetime <= TimeSpan.FromHours(1);
 
     /// <summary>Returns whether a lease was granted, and has not ended.</summary>
     public bool Contains(LeaseId id) => Entries.ContainsKey(id);
+
+    /// <summary>Returns the cells of <see cref="Columns"/> for a <see cref="PartTable"/>. <c>rxraft revoke</c> takes the id.</summary>
+    /// <param name="id">The lease. Its age counts from its first fencing token, and before that from its grant.</param>
+    /// <param name="now">The current date.</param>
+    /// <exception cref="KeyNotFoundException">The lease does not exist.</exception>
+    public IReadOnlyList<string> Describe(LeaseId id, DateTimeOffset now) => Describe(id, Entries[id].Since, now);
 
     /// <summary>Raises the tokens with the term, so that they grow also after a loss of data.</summary>
     /// <param name="context">That of the command.</param>
@@ -61,25 +76,28 @@ public sealed record LeaseTable
     public LeaseTable Advance(ApplyContext context, long seenToken)
     {
         var minToken = checked((long)context.Term.Value * TokensPerTerm);
-        var table = LastToken < minToken ? this with { LastToken = minToken } : this;
+        var table = this with { LastToken = Math.Max(LastToken, minToken), Date = context.WallClock };
         return seenToken > Math.Max(table.LastToken, ForgottenToken) ? table with { ForgottenToken = seenToken } : table;
     }
 
     /// <summary>Adds a lease, which expires unless its holder renews it.</summary>
     /// <param name="id">From <see cref="LeaseKeeper.Add"/>.</param>
     /// <param name="lifetime">The <see cref="LeaseKeeper.Lifetime"/> of the holder.</param>
+    /// <param name="process">Its <see cref="LeaseKeeper.Process"/>. Only the first 200 characters are kept.</param>
     /// <param name="context">That of the command.</param>
     /// <exception cref="ArgumentException">The lease exists, or the lifetime is invalid.</exception>
-    public LeaseTable Grant(LeaseId id, TimeSpan lifetime, ApplyContext context) => IsValidLifetime(lifetime) && !Contains(id)
-        ? Set(id, new(lifetime, context.ElapsedTime + lifetime))
-        : throw new ArgumentException($"The lease {id} cannot be granted: use a new id, and a lifetime from 1 s to 1 h");
+    public LeaseTable Grant(LeaseId id, TimeSpan lifetime, string process, ApplyContext context) =>
+        IsValidLifetime(lifetime) && !Contains(id)
+            ? Set(id, new(lifetime, context.ElapsedTime + lifetime, CleanProcess(process), context.WallClock))
+            : throw new ArgumentException($"The lease {id} cannot be granted: use a new id, and a lifetime from 1 s to 1 h");
 
     /// <summary>Gives the next fencing token to a lease. It is the <see cref="LastToken"/> of the result.</summary>
     /// <exception cref="KeyNotFoundException">The lease does not exist.</exception>
+    /// <remarks>The holder must pass it to <see cref="LeaseHandle.Hold"/>. Otherwise only one more renewal counts.</remarks>
     public LeaseTable IssueToken(LeaseId id)
     {
         var (entry, token) = (Entries[id], LastToken + 1);
-        var issued = entry with { FirstToken = entry.FirstToken == 0 ? token : entry.FirstToken, LastToken = token };
+        var issued = (entry.FirstToken == 0 ? entry with { FirstToken = token, Since = Date } : entry) with { LastToken = token };
         return this with { LastToken = token, Entries = Entries.SetItem(id, issued) };
     }
 
@@ -91,16 +109,17 @@ public sealed record LeaseTable
     }
 
     /// <summary>Applies a command for the leases.</summary>
-    /// <returns>The new table; the leases that have expired, oldest first; and the ids that the result of the command must carry.</returns>
-    public (LeaseTable Table, IReadOnlyList<LeaseId> Expired, IReadOnlyList<LeaseId> Result) Apply(
-        LeaseCommand command, ApplyContext context)
+    /// <returns>The new table; the leases that have expired, oldest first; and what the result of the command must carry.</returns>
+    public (LeaseTable Table, IReadOnlyList<LeaseId> Expired, LeaseResult Result) Apply(LeaseCommand command, ApplyContext context)
     {
         var table = Advance(context, (command as LeaseCommand.Renew)?.SeenToken ?? 0);
         return command switch
         {
             LeaseCommand.Renew renew => table.Renew(renew, context),
-            LeaseCommand.SetDeadlines(var silent) => (silent.Fold(table, (current, lease) => current.SetDeadline(lease, context)), [], []),
+            LeaseCommand.SetDeadlines(var silent) =>
+                (silent.Fold(table, (current, lease) => current.SetDeadline(lease, context)), [], LeaseResult.Done),
             LeaseCommand.Expire => table.Expire(context.ElapsedTime),
+            LeaseCommand.Revoke(var id) => table.Revoke(id),
             _ => throw Unreachable.Case(command),
         };
     }
@@ -121,52 +140,77 @@ public sealed record LeaseTable
         && Entries.GetValueOrDefault(id) is { IsRevoked: false } entry
         && (token == 0 || (token >= entry.FirstToken && token <= entry.LastToken));
 
+    internal IReadOnlyList<string> Describe(LeaseId id, DateTimeOffset since, DateTimeOffset now)
+    {
+        var age = TimeSpan.FromSeconds(Math.Max(0, (long)(now - since).TotalSeconds));
+        return [Entries[id].Process, TextFormat.Invariant($"{age}"), Entries[id].IsRevoked ? $"{id} (revoked)" : $"{id}"];
+    }
+
+    /// <summary>The name comes from another process, and goes to terminals. Half a surrogate pair would not survive a snapshot.</summary>
+    private static string CleanProcess(string? process) =>
+        process is { Length: <= MaxProcessLength } && !process.AsSpan().ContainsAnyExceptInRange(' ', '~')
+            ? process
+            : string.Concat((process ?? "").Take(MaxProcessLength).Select(one => char.IsControl(one) || char.IsSurrogate(one) ? '?' : one));
+
     private LeaseTable Set(LeaseId id, LeaseEntry entry) =>
         this with { Entries = Entries.SetItem(id, entry), NextCheck = entry.Deadline < NextCheck ? entry.Deadline : NextCheck };
 
-    /// <returns>As the result, the leases that were not renewed.</returns>
-    private (LeaseTable, IReadOnlyList<LeaseId>, IReadOnlyList<LeaseId>) Renew(LeaseCommand.Renew renew, ApplyContext context)
+    /// <remarks>
+    /// A process may be able to send although it sees no changes any more. It must not keep what it has got without knowing it.
+    /// </remarks>
+    private (LeaseTable, IReadOnlyList<LeaseId>, LeaseResult) Renew(LeaseCommand.Renew renew, ApplyContext context)
     {
-        var (table, refused) = (this, new List<LeaseId>());
+        var (table, refused, outdated) = (this, new List<long>(), new List<long>());
         foreach (var (number, token) in renew.Claims)
         {
             var id = new LeaseId(renew.Holder, number);
-            if (CanRenew(id, token)) table = table.Set(id, Entries[id].Renew(context));
-            else refused.Add(id);
+            if (!CanRenew(id, token)) refused.Add(number);
+            else if (token < Entries[id].RequiredToken) outdated.Add(number);
+            else table = table.Set(id, Entries[id].Renew(context));
         }
 
-        return (table, [], refused);
+        return (table, [], new() { Refused = new(refused), Outdated = new(outdated) });
     }
+
+    /// <remarks>It sets no deadline. Only the leader knows what it has promised, and will set one when the renewals have ended.</remarks>
+    private (LeaseTable, IReadOnlyList<LeaseId>, LeaseResult) Revoke(LeaseId id) => Entries.GetValueOrDefault(id) is { } entry
+        ? (Set(id, entry with { IsRevoked = true }), [], LeaseResult.Done)
+        : (this, [], new() { Refused = Array(id.Number) });
 
     private LeaseTable SetDeadline(SilentLease silent, ApplyContext context) =>
         Entries.GetValueOrDefault(silent.Id) is { HasDeadline: false } entry && entry.Version == silent.Version
             ? Set(silent.Id, entry with { Deadline = context.ElapsedTime + silent.Remaining })
             : this;
 
-    private (LeaseTable, IReadOnlyList<LeaseId>, IReadOnlyList<LeaseId>) Expire(TimeSpan now)
+    private (LeaseTable, IReadOnlyList<LeaseId>, LeaseResult) Expire(TimeSpan now)
     {
         var due = Entries.Where(lease => lease.Value.Deadline <= now).OrderBy(lease => lease.Value.Deadline);
         var expired = due.Select(lease => lease.Key).ToList();
         var rest = Entries.RemoveRange(expired);
         var pauseEnd = now + rest.Count * CheckPausePerLease;
         var firstDeadline = rest.Values.Select(entry => entry.Deadline).DefaultIfEmpty(TimeSpan.MaxValue).Min();
-        return (this with { Entries = rest, NextCheck = firstDeadline > pauseEnd ? firstDeadline : pauseEnd }, expired, []);
+        return (this with { Entries = rest, NextCheck = firstDeadline > pauseEnd ? firstDeadline : pauseEnd }, expired, LeaseResult.Done);
     }
 }
 
 /// <summary>A lease as the cluster knows it.</summary>
 /// <param name="Deadline">On the replicated clock. The maximum while a leader's <see cref="LeaseWatch"/> keeps the time instead.</param>
+/// <param name="Process">Names the holder for operators.</param>
+/// <param name="Since">The date of its first fencing token, and before that of its grant.</param>
 /// <param name="Term">That of the latest renewal in the log.</param>
 /// <param name="Version">The index of that renewal.</param>
 /// <param name="FirstToken">The first fencing token that was issued to it, or 0.</param>
-/// <param name="IsRevoked">Whether it comes from before a restore.</param>
+/// <param name="RequiredToken">
+/// The last token at that renewal, which the next one must show. Requiring the newest would starve a holder that keeps getting more.
+/// </param>
+/// <param name="IsRevoked">Whether an operator has revoked it, or it comes from before a restore.</param>
 internal sealed record LeaseEntry(
-    TimeSpan Lifetime, TimeSpan Deadline, ulong Term = 0, ulong Version = 0, long FirstToken = 0, long LastToken = 0,
-    bool IsRevoked = false)
+    TimeSpan Lifetime, TimeSpan Deadline, string Process, DateTimeOffset Since, ulong Term = 0, ulong Version = 0, long FirstToken = 0,
+    long LastToken = 0, long RequiredToken = 0, bool IsRevoked = false)
 {
     [JsonIgnore]
     public bool HasDeadline => Deadline != TimeSpan.MaxValue;
 
     public LeaseEntry Renew(ApplyContext context) =>
-        this with { Deadline = TimeSpan.MaxValue, Term = context.Term.Value, Version = context.Index.Value };
+        this with { Deadline = TimeSpan.MaxValue, Term = context.Term.Value, Version = context.Index.Value, RequiredToken = LastToken };
 }

@@ -31,7 +31,7 @@ internal sealed record LeaseWatch(Term Term, int RenewalsPerLifetime)
         {
             var id = new LeaseId(renew.Holder, number);
             if (!table.CanRenew(id, token) || table.Entries[id] is not { HasDeadline: false } entry) continue;
-            if (GetContact(id, entry, now).IsSilent) continue;
+            if (token < entry.LastToken || GetContact(id, entry, now).IsSilent) continue;
 
             contacts = contacts.SetItem(id, new(entry.Version, now, IsSilent: false));
             renewed.Add(number);

@@ -82,10 +82,18 @@ internal static partial class LogMessages
     [LoggerMessage(14, LogLevel.Information, "{Service} ended: {Leadership}, cancelled: {Cancelled}")]
     public static partial void LeaderServiceEnded(this ILogger logger, string service, Leadership leadership, bool cancelled);
 
-    [LoggerMessage(15, LogLevel.Error,
-        "{Service} failed: {Leadership}. It runs again after {Delay} if this node is still the leader")]
-    public static partial void LeaderServiceFailed(
-        this ILogger logger, Exception failure, string service, Leadership leadership, TimeSpan delay);
+    /// <summary>Work that is being stopped may fail in any way, such as with a token that its store refuses. That is no error.</summary>
+    public static void WorkFailed(this ILogger logger, Exception failure, string work, bool isStopping)
+    {
+        if (isStopping) logger.WorkFailedWhileStopping(failure, work);
+        else logger.WorkFailed(failure, work);
+    }
+
+    [LoggerMessage(15, LogLevel.Error, "The work of {Work} has failed, and starts again")]
+    private static partial void WorkFailed(this ILogger logger, Exception failure, string work);
+
+    [LoggerMessage(74, LogLevel.Warning, "The work of {Work} has failed while it was being stopped")]
+    private static partial void WorkFailedWhileStopping(this ILogger logger, Exception failure, string work);
 
     [LoggerMessage(16, LogLevel.Warning, "{Service} did not return within {Timeout} after it was cancelled")]
     public static partial void LeaderServiceStopTimedOut(this ILogger logger, string service, TimeSpan timeout);
@@ -103,14 +111,11 @@ internal static partial class LogMessages
     [LoggerMessage(71, LogLevel.Warning, "This process cannot join the group '{Group}' yet, and keeps trying: {Problem}")]
     public static partial void JoinDelayed(this ILogger logger, string group, string problem);
 
-    [LoggerMessage(72, LogLevel.Error, "This process cannot join the group '{Group}': {Problem}")]
-    public static partial void JoinFailed(this ILogger logger, string group, string problem);
+    [LoggerMessage(72, LogLevel.Error, "This process cannot join the group '{Group}', and keeps trying: {Problem}")]
+    public static partial void JoinRefused(this ILogger logger, string group, string problem);
 
     [LoggerMessage(73, LogLevel.Warning, "This process has lost its lease in the group '{Group}', and stops its work: {Reason}")]
     public static partial void MemberLeaseLost(this ILogger logger, string group, string reason);
-
-    [LoggerMessage(74, LogLevel.Warning, "The work on partition {Partition} of '{Group}' has failed {Consequence}")]
-    public static partial void PartitionWorkFailed(this ILogger logger, Exception failure, int partition, string group, string consequence);
 
     [LoggerMessage(75, LogLevel.Warning, "The work on partition {Partition} of '{Group}' does not end: let it obey its cancellation")]
     public static partial void PartitionWorkStuck(this ILogger logger, int partition, string group);

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 namespace RxRaft.Hosting;
 
 /// <summary>Executes the requests of operators at this node. The member that received a request has authorized it.</summary>
-internal sealed class OperatorRequestHandler(RaftNode node, StatusCollector status, ILogger logger)
+internal sealed class OperatorRequestHandler(RaftNode node, StatusCollector status, TimeProvider time, ILogger logger)
 {
     public RaftNode Node => node;
 
@@ -60,6 +60,7 @@ internal sealed class OperatorRequestHandler(RaftNode node, StatusCollector stat
             case OperatorRequest.AddLearner:
                 return await ChangeAsync(new MembershipChange.AddLearner(target) { Address = request.Address }).ConfigureAwait(false);
             case OperatorRequest.Remove when members.MemberSet.Contains(target) || members.Metadata.Removed.Contains(target):
+                await NodeDrain.RunAsync(node, target, time).ConfigureAwait(false);
                 return await ChangeAsync(new MembershipChange.Remove(target)).ConfigureAwait(false);
             case OperatorRequest.Transfer when members.MemberSet.Contains(target):
                 return await TransferAsync(target).ConfigureAwait(false);

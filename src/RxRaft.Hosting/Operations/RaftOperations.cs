@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Collections.Generic;
+using System.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 
@@ -66,6 +67,7 @@ public sealed class RaftOperations
         ExecuteAtLeaderAsync(new(OperatorRequest.AddLearner, id.Value, address), cancellationToken);
 
     /// <summary>Removes a member, which may be dead or the leader (§4.2.2). Succeeds if it was removed before.</summary>
+    /// <remarks>Workers in its process first get up to 3 s to hand their partitions over.</remarks>
     /// <exception cref="RaftOperationException">The request has failed.</exception>
     public Task RemoveMemberAsync(NodeId id, CancellationToken cancellationToken = default) =>
         ExecuteAtLeaderAsync(new(OperatorRequest.Remove, id.Value), cancellationToken);
@@ -119,6 +121,28 @@ public sealed class RaftOperations
     public async Task BootstrapAsync(CancellationToken cancellationToken = default) =>
         OperatorReply.From(await Node.BootstrapAsync(cancellationToken).ConfigureAwait(false)).ThrowIfFailed();
 
+    /// <summary>Ends the lease of a lock or of a worker, such as one that hangs. <c>rxraft parts</c> shows the ids.</summary>
+    /// <param name="part">The name of its part, such as <c>locks</c> or <c>workers</c>.</param>
+    /// <param name="lease">Its id.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <exception cref="RaftOperationException">The request has failed, or there is no such lease.</exception>
+    /// <remarks>
+    /// The holder loses it at its next renewal. The next holder starts only when the old one has released it, or when it has expired, so
+    /// at most about one lifetime after this returns. Work that ignores its token is then kept out only by the fencing token.
+    /// </remarks>
+    public async Task RevokeLeaseAsync(string part, LeaseId lease, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(part);
+        var name = Handshake.SanitizeForLog(part);
+        var revoke = Node.Runtime.Options.Parts.FirstOrDefault(one => one.Name == part)?.Accept(new LeaseRevoker(Node, lease))
+            ?? throw new RaftOperationException(
+                RaftOperationFailure.Rejected, $"{Node.Id} has no part '{name}' with leases: name one such as locks or workers");
+        var result = await ProposeAsync(revoke, "Look at the parts", cancellationToken).ConfigureAwait(false);
+        if (!result.Refused.IsEmpty)
+            throw new RaftOperationException(
+                RaftOperationFailure.Rejected, $"The part '{name}' has no lease {lease}: it may have ended, so look at the parts again");
+    }
+
     /// <summary>Describes the current states of the parts.</summary>
     internal async Task<IReadOnlyList<PartReport>> DescribePartsAsync(int maxRows, CancellationToken cancellationToken)
     {
@@ -146,12 +170,19 @@ public sealed class RaftOperations
     internal async Task ChangeSettingsAsync(SettingsCommand command, CancellationToken cancellationToken)
     {
         var settings = GetSettings();
+        var change = ProposeAsync(token => settings.ProposeAsync(command, token), "Read the settings", cancellationToken);
+        var (outcome, reason) = await change.ConfigureAwait(false);
+        if (outcome == SettingsOutcome.Invalid) throw new RaftOperationException(RaftOperationFailure.Invalid, reason);
+        if (outcome == SettingsOutcome.ConditionFailed) throw new RaftOperationException(RaftOperationFailure.Rejected, reason);
+    }
+
+    /// <param name="advice">What to do if the outcome is unknown.</param>
+    private async Task<T> ProposeAsync<T>(Func<CancellationToken, Task<T>> propose, string advice, CancellationToken cancellationToken)
+    {
         await WaitUntilCurrentAsync(cancellationToken).ConfigureAwait(false);       // a failure here has certainly changed nothing
         try
         {
-            var (outcome, reason) = await settings.ProposeAsync(command, cancellationToken).ConfigureAwait(false);
-            if (outcome == SettingsOutcome.Invalid) throw new RaftOperationException(RaftOperationFailure.Invalid, reason);
-            if (outcome == SettingsOutcome.ConditionFailed) throw new RaftOperationException(RaftOperationFailure.Rejected, reason);
+            return await propose(cancellationToken).ConfigureAwait(false);
         }
         catch (RaftRequestException failure) when (failure.Outcome is RequestOutcome.Rejected(var cause, _))
         {
@@ -159,7 +190,7 @@ public sealed class RaftOperations
         }
         catch (Exception failure) when (failure is RaftRequestException or ObjectDisposedException)
         {
-            throw new RaftOperationException(RaftOperationFailure.Unknown, $"{failure.Message}. Read the settings before you try again");
+            throw new RaftOperationException(RaftOperationFailure.Unknown, $"{failure.Message}. {advice} before you try again");
         }
     }
 

@@ -21,7 +21,6 @@ internal static class HostingOptionsValidation
                 $"{nameof(options.DataDirectory)} is '': name a directory"))
         .Filter(check => check.IsInvalid).Map(check => check.Problem)
         .Concat(Seq((nameof(options.LeadershipTransferTimeout), options.LeadershipTransferTimeout),
-            (nameof(options.LeaderServiceRestartDelay), options.LeaderServiceRestartDelay),
             (nameof(options.OutboxAlarmAge), options.OutboxAlarmAge),
             (nameof(options.OutboxTimeout), options.OutboxTimeout),
             (nameof(options.OutboxRetryDelay), options.OutboxRetryDelay),

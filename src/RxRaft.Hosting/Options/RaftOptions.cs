@@ -106,9 +106,6 @@ public sealed class RaftOptions
     /// </summary>
     public TimeSpan LeadershipTransferTimeout { get; set; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Time before a failed leader service runs again. By default 5 s.</summary>
-    public TimeSpan LeaderServiceRestartDelay { get; set; } = TimeSpan.FromSeconds(5);
-
     /// <summary>
     /// The most items of each outbox that are done at the same time; at least 1. One receiver gets at most about half. By default 256.
     /// </summary>

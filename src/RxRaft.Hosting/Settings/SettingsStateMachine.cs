@@ -35,7 +35,7 @@ internal sealed class SettingsStateMachine : JsonStateMachine<SettingsState, Set
     public static readonly RaftPart<SettingsState, SettingsCommand, SettingsResult> Part =
         new("settings", new SettingsStateMachine(), Revision)
         {
-            Describe = state => [new("values", ["key", "value"], state.Values.Select(setting => new[] { setting.Key, setting.Value }))],
+            Describe = (state, _) => [new("values", ["key", "value"], state.Values.Select(pair => new[] { pair.Key, pair.Value }))],
         };
 
     /// <summary>A wrong value there would lock operators out of every node, and a client could grant itself their rights.</summary>

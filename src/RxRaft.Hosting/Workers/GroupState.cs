@@ -4,74 +4,142 @@ using System.Linq;
 
 namespace RxRaft.Hosting;
 
-/// <summary>The members of one group and their partitions, in the replicated state.</summary>
-/// <remarks>
-/// A partition moves in two steps, as in Kafka's KIP-429 and KIP-848: it is revoked, and assigned again only when its owner has released
-/// it or is gone. All other partitions continue meanwhile. The next owner is chosen only then, so no plan can become outdated.
-/// </remarks>
+/// <summary>The members of one group and their partitions, in the replicated state. Times are those of the replicated clock.</summary>
+/// <remarks>These methods record what has happened. The <see cref="GroupBalancer"/> then decides what moves.</remarks>
+/// <param name="Partitions">The number under which all current assignments were made.</param>
 internal sealed record GroupState(int Partitions, ImmutableSortedDictionary<Guid, MemberState> Members)
 {
+    /// <summary>A member that dies within this time is young. After a crash loop, a new member must outlive it.</summary>
+    public static readonly TimeSpan Youth = TimeSpan.FromSeconds(30);
+
+    /// <summary>Longer than the five minutes that Kubernetes waits at most before a restart.</summary>
+    private static readonly TimeSpan CrashMemory = TimeSpan.FromMinutes(6);
+
+    private static readonly TimeSpan AbandonedMemory = TimeSpan.FromHours(1);
+
+    private static readonly TimeSpan DrainTime = TimeSpan.FromSeconds(30);
+
+    /// <summary>The partitions whose work has kept failing, and has not run anywhere since. They count in no member's share.</summary>
+    public ImmutableSortedDictionary<int, FailingPartition> Failing { get; init; } = ImmutableSortedDictionary<int, FailingPartition>.Empty;
+
+    /// <summary>How many members in a row have died young.</summary>
+    public int YoungDeaths { get; init; }
+
+    public TimeSpan LastYoungDeath { get; init; }
+
+    /// <summary>Without members, the group stays until then, so that an alarm can report it.</summary>
+    public TimeSpan KeptUntil { get; init; }
+
+    /// <summary>When a wait of a member, or the life of the group, ends next; the maximum for never.</summary>
+    public TimeSpan NextReview { get; init; } = TimeSpan.MaxValue;
+
+    public static GroupState Create(int partitions) => new(partitions, ImmutableSortedDictionary<Guid, MemberState>.Empty);
+
     public GroupState SetMember(Guid id, MemberState member) => this with { Members = Members.SetItem(id, member) };
 
-    /// <summary>Revokes what members have above their shares. Those with the most keep the larger shares, so the fewest move.</summary>
-    public GroupState RevokeSurplus()
-    {
-        var working = Members.Values.Count(member => member.HasWork);
-        var (share, largerShares) = Math.DivRem(Partitions, Math.Max(working, 1));
-        var ranking = Members.OrderByDescending(member => member.Value.HasWork).ThenByDescending(member => member.Value.CountKept());
-        var group = this;
-        foreach (var (rank, (id, member)) in ranking.Index())
+    /// <remarks>In a crash loop, each start would take partitions from healthy members, and keep them idle until its lease expires.</remarks>
+    public MemberState CreateMember(WorkerCommand.Join join, TimeSpan now) =>
+        new(join.Value, join.Lease, join.Partitions, YoungUntil: now + Youth + join.Lifetime)
         {
-            var limit = !member.HasWork ? 0 : rank < largerShares ? share + 1 : share;
-            if (member.CountKept() > limit) group = group.SetMember(id, member.RevokeAbove(limit));
+            WaitsUntil = CountRecentYoungDeaths(now) >= 2 ? now + Youth : TimeSpan.Zero,
+        };
+
+    /// <param name="hasDied">False if it has left on request.</param>
+    public GroupState Remove(Guid id, bool hasDied, TimeSpan now)
+    {
+        var member = Members[id];
+        var rest = this with { Members = Members.Remove(id) };
+        if (!hasDied) return rest with { YoungDeaths = now >= member.YoungUntil ? 0 : YoungDeaths, KeptUntil = TimeSpan.Zero };
+        if (!member.HasWork) return rest;
+
+        var remembered = rest with { KeptUntil = now + AbandonedMemory };
+        return now >= member.YoungUntil
+            ? remembered with { YoungDeaths = 0 }
+            : remembered with { YoungDeaths = Math.Min(CountRecentYoungDeaths(now) + 1, 2), LastYoungDeath = now };
+    }
+
+    public GroupState Record(WorkerCommand.Report report, TimeSpan now)
+    {
+        var (id, member) = (report.Member.Id, Members[report.Member.Id]);
+        var (released, changes) = (report.Released.ToHashSet(), report.Health.ToLookup(change => change.Token));
+        var (group, assignments) = (this, new List<Assignment>());
+        foreach (var assignment in member.Assignments.Where(one => !released.Contains(one.Token)))
+        {
+            var updated = assignment;
+            foreach (var change in changes[assignment.Token].Where(change => change.Health != assignment.Health).Take(1))
+                (group, updated) = group.RecordHealth(id, assignment, change, now);
+            assignments.Add(updated);
         }
 
-        return group;
-    }
-
-    /// <summary>Gives each partition without an owner to the member that has the fewest.</summary>
-    public (GroupState Group, LeaseTable Leases) AssignFree(LeaseTable leases)
-    {
-        var owned = Members.Values.SelectMany(member => member.Assignments).Select(assignment => assignment.Number);
-        var loads = new SortedSet<(int Count, Guid Id)>(
-            Members.Where(member => member.Value.HasWork).Select(member => (member.Value.CountKept(), member.Key)));
-        if (loads.Count == 0 || leases.TokenProblem.IsSome) return (this, leases);
-
-        var group = this;
-        foreach (var number in Enumerable.Range(0, Partitions).Except(owned))
+        return group.SetMember(id, group.Members[id] with
         {
-            var (count, id) = loads.Min;
-            loads.Remove((count, id));
-            loads.Add((count + 1, id));
-            (var member, leases) = group.Members[id].Assign(number, leases);
-            group = group.SetMember(id, member);
-        }
-
-        return (group, leases);
+            Sequence = report.Sequence,
+            HasReported = true,
+            HasWork = report.HasWork,
+            Node = report.Node,
+            Assignments = [.. assignments],
+        });
     }
+
+    /// <summary>Lets the members of a node wait. If the node is not removed after all, they get their shares back.</summary>
+    public GroupState Drain(ulong node, TimeSpan now) => Members.Where(member => member.Value.Node == node)
+        .Aggregate(this, (group, member) => group.SetMember(member.Key, member.Value with { WaitsUntil = now + DrainTime }));
+
+    /// <summary>Returns what each partition is doing, with the lease of its owner if it has one.</summary>
+    public IEnumerable<(int Number, PartitionState State, LeaseId? Owner)> GetPartitions()
+    {
+        var owners = Members.Values
+            .SelectMany(member => member.Assignments, (member, assignment) => (member.Lease, Assignment: assignment))
+            .ToDictionary(owner => owner.Assignment.Number);
+        return Enumerable.Range(0, Partitions).Select(number => owners.TryGetValue(number, out var owner)
+            ? (number, GetState(owner.Assignment), owner.Lease)
+            : (number, PartitionState.Unowned, (LeaseId?)null));
+    }
+
+    public PartitionState GetState(Assignment assignment) =>
+        assignment.Health == WorkHealth.Stuck ? PartitionState.Stuck
+        : Failing.ContainsKey(assignment.Number) ? PartitionState.Failing
+        : assignment.IsRevoked ? PartitionState.Stopping
+        : PartitionState.Working;
+
+    private int CountRecentYoungDeaths(TimeSpan now) => now < LastYoungDeath + CrashMemory ? YoungDeaths : 0;
+
+    private (GroupState, Assignment) RecordHealth(Guid id, Assignment assignment, HealthChange change, TimeSpan now)
+    {
+        var probation = Durations.Min(Durations.Max(change.Probation, Supervisor.Patience), Supervisor.MaxProbation);
+        var changed = assignment with { Health = change.Health };
+        return change.Health switch
+        {
+            WorkHealth.Failing when assignment.IsTrial => (MarkAsSick(id, probation, now), changed),
+            WorkHealth.Failing => (MarkAsFailing(assignment.Number, id, probation), changed),
+            WorkHealth.Working => (RecordSuccess(id, assignment, now), changed with { IsTrial = false, Probation = TimeSpan.Zero }),
+            WorkHealth.Stuck => (this, changed),
+            _ => (this, assignment),
+        };
+    }
+
+    private GroupState MarkAsFailing(int number, Guid owner, TimeSpan probation) =>
+        this with { Failing = Failing.SetItem(number, new(owner, HasMoved: Failing.ContainsKey(number), probation)) };
+
+    /// <remarks>Only a success elsewhere shows that a member is sick. Otherwise the partition, or a store that all use, may be.</remarks>
+    private GroupState RecordSuccess(Guid id, Assignment assignment, TimeSpan now)
+    {
+        var failing = Failing.GetValueOrDefault(assignment.Number);
+        if (failing is null && !assignment.IsTrial) return this;
+
+        var group = SetMember(id, Members[id] with { Sickness = null }) with { Failing = Failing.Remove(assignment.Number) };
+        return failing is not null && failing.LastOwner != id ? group.MarkAsSick(failing.LastOwner, failing.Probation, now) : group;
+    }
+
+    private GroupState MarkAsSick(Guid id, TimeSpan probation, TimeSpan now) => Members.GetValueOrDefault(id) is { } member
+        ? SetMember(id, member with { Sickness = Sickness.Continue(member.Sickness, probation, now) })
+        : this;
 }
 
-/// <param name="Assignments">Oldest first.</param>
-/// <param name="Sequence">That of its latest report.</param>
-/// <param name="HasWork">Whether it gets partitions.</param>
-internal sealed record MemberState(
-    string Value, LeaseId Lease, ImmutableList<Assignment> Assignments, long Sequence = 0, bool HasWork = false)
-{
-    public int CountKept() => Assignments.Count(assignment => !assignment.IsRevoked);
+/// <param name="LastOwner">The member at which it has failed last.</param>
+/// <param name="HasMoved">Whether it has failed at another one before.</param>
+/// <param name="Probation">How long it must run at its next owner.</param>
+internal sealed record FailingPartition(Guid LastOwner, bool HasMoved, TimeSpan Probation);
 
-    public (MemberState Member, LeaseTable Leases) Assign(int number, LeaseTable leases)
-    {
-        var issued = leases.IssueToken(Lease);
-        return (this with { Assignments = Assignments.Add(new(number, issued.LastToken, IsRevoked: false)) }, issued);
-    }
-
-    /// <summary>Revokes the newest partitions, whose work has had the least time to fill its caches.</summary>
-    public MemberState RevokeAbove(int limit)
-    {
-        var firstRevoked = Assignments.Where(assignment => !assignment.IsRevoked).ElementAt(limit).Token;
-        return this with { Assignments = Assignments.ConvertAll(one => one.Token >= firstRevoked ? one with { IsRevoked = true } : one) };
-    }
-}
-
-/// <param name="IsRevoked">Whether the owner must end its work and release it. This is never taken back.</param>
-internal sealed record Assignment(int Number, long Token, bool IsRevoked);
+/// <summary>What operators see of a partition, in lower case.</summary>
+internal enum PartitionState { Working, Stopping, Failing, Stuck, Unowned }

@@ -19,8 +19,11 @@ public sealed class RaftWorkers : IDisposable
     internal RaftWorkers(WorkerServices services, RaftProcess process) => (this.services, this.process) = (services, process);
 
     /// <summary>Adds a member to a group. It returns at once, and joins in the background as soon as the cluster answers.</summary>
-    /// <param name="group">1 to 256 bytes in UTF-8. Names are compared ordinally. A group exists while it has members.</param>
-    /// <param name="partitions">From 0 to 4,096, and the same for all members. With 0, the group has only its list of members.</param>
+    /// <param name="group">1 to 256 bytes in UTF-8. Names are compared ordinally.</param>
+    /// <param name="partitions">
+    /// From 0 to 4,096. With 0, this member only appears in the list. If members differ, as in a rolling deployment, the group uses the
+    /// number that most of those with work have, and the others wait. All work under the old number ends before any starts under the new.
+    /// </param>
     /// <param name="value">What others see of this member, such as its address. At most 256 bytes in UTF-8.</param>
     /// <exception cref="ArgumentException">An argument is null or out of range.</exception>
     public WorkerGroup Join(string group, int partitions = 0, string value = "")
@@ -58,6 +61,10 @@ public sealed class RaftWorkers : IDisposable
     /// <summary>Says for each member that does not do all its work, why not.</summary>
     internal string[] FindProblems() => [.. Volatile.Read(ref groups).Select(group => group.Runner.Problem).OfType<string>()];
 
+    /// <summary>Returns the longest time for which work on a partition has ignored its cancellation; zero if none does.</summary>
+    internal TimeSpan GetLongestStoppingTime() =>
+        Volatile.Read(ref groups).Select(group => group.Runner.LongestStoppingTime).DefaultIfEmpty().Max();
+
     /// <summary>Leaves all groups, also those that are joined later.</summary>
     internal Task LeaveAllAsync() => Task.WhenAll(Stop().Select(group => group.DisposeAsync().AsTask()));
 
@@ -72,7 +79,7 @@ public sealed class RaftWorkers : IDisposable
         RaftQuery<WorkerTable, string, T> query, string group, Func<T, IEnumerable<TItem>> getItems)
     {
         Validate(group);
-        return services.Observe(query, group, isTemporary: cause => cause == RejectionCause.PartNotActive)
+        return services.Observe(query, group, cause => cause is RejectionCause.PartNotActive or RejectionCause.ApplyStopped)
             .Select(result => getItems(result).ToValueList())
             .DistinctUntilChanged()
             .Guard(failure => services.Logger.ObserverFailed(failure, nameof(RaftWorkers)));

@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
@@ -18,6 +19,7 @@ public static class RaftWorkersExtensions
     public static TBuilder AddWorkers<TBuilder>(this TBuilder builder, LeaseOptions? options = null) where TBuilder : RaftClusterBuilder
     {
         builder.AddLeasePart(WorkersPart.Instance, options).Services.AddSingleton(CreateWorkers).AddHostedService<Shutdown>();
+        if (builder is RaftBuilder) builder.Services.AddHostedService<Monitoring>();
         builder.Services.AddHealthChecks().AddCheck<HealthCheck>("raft-workers", tags: ["ready"]);
         return builder;
     }
@@ -29,8 +31,28 @@ public static class RaftWorkersExtensions
             provider.GetRequiredService<IRaftClient<WorkerTable, WorkerCommand, WorkerResult>>(),
             provider.GetRequiredKeyedService<LeaseKeeper>(WorkersPart.Instance.Name), process.LeaseScheduler,
             provider.GetRequiredService<IProcessEnvironment>().Network.Workers,
-            provider.GetRequiredService<ILoggerFactory>().CreateExceptionSafeLogger(LogMessages.HostingCategory));
+            provider.GetRequiredService<ILoggerFactory>().CreateExceptionSafeLogger(LogMessages.HostingCategory))
+        {
+            Host = provider.GetService<RaftHost>(),
+            Failures = provider.GetService<IMeterFactory>()?.Create(RaftMetrics.MeterName).CreateCounter<long>(
+                "rxraft.workers.failures", "{run}", "Runs on partitions that have failed in this process, by rxraft.workers.group"),
+        };
         return new(services, process);
+    }
+
+    private sealed class Monitoring(RaftHost host, RaftProcess process, IMeterFactory meters) : IHostedService
+    {
+        public Task StartAsync(CancellationToken cancellationToken)
+        {
+            var monitor = new WorkerMonitor(host.Node.GetPart(WorkersPart.Instance));
+            monitor.Start(process.LeaseScheduler);
+            meters.Create(RaftMetrics.MeterName).CreateObservableUpDownCounter(
+                "rxraft.workers.partitions", monitor.Measure, "{partition}",
+                "On the leader: partitions by rxraft.workers.group and rxraft.workers.state: working, stopping, failing, stuck or unowned");
+            return Task.CompletedTask;
+        }
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 
     private sealed class HealthCheck(RaftWorkers workers) : IHealthCheck

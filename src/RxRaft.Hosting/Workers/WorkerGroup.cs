@@ -8,8 +8,8 @@ namespace RxRaft.Hosting;
 
 /// <summary>The membership of this process in a group of workers, until it is disposed or the host stops. Thread-safe.</summary>
 /// <remarks>
-/// The member gets partitions only while it has work for them. After an outage it joins again by itself. If the cluster refuses it, as for
-/// another number of partitions, its observables and its work fail with an <see cref="InvalidOperationException"/> that says what to do.
+/// The member gets partitions only while it has work for them. After an outage it joins again by itself. If the cluster refuses it, as
+/// for a full group, it logs an error, degrades the health check <c>raft-workers</c>, and keeps trying.
 /// </remarks>
 public sealed class WorkerGroup : IAsyncDisposable, IDisposable
 {
@@ -25,7 +25,7 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
     /// <summary>The name of the group.</summary>
     public string Name { get; }
 
-    /// <summary>The number of its partitions.</summary>
+    /// <summary>The number of partitions that this member has asked for. It owns some only while the group has that number.</summary>
     public int Partitions { get; }
 
     /// <summary>This member, as the others see it.</summary>
@@ -47,8 +47,9 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
     /// </param>
     /// <param name="cancellationToken">Cancels all runs, and prevents further ones.</param>
     /// <returns>
-    /// Completes when the token is cancelled or the member leaves, and all runs have returned. Fails if the cluster refuses the member,
-    /// so await it. A run that throws is logged, and starts again after 1 s, 2 s, 4 s and so on up to 30 s. The others continue.
+    /// Completes when the token is cancelled or the member leaves, and all runs have returned. Fails if the node of this process halts.
+    /// A run that throws is logged, and starts again after 1 s, 2 s, 4 s, 8 s and then every 10 s. If it has kept failing for 10 s, its
+    /// partition moves to another member. The others continue.
     /// </returns>
     /// <exception cref="InvalidOperationException">The group has no partitions.</exception>
     public Task RunWhileOwnerAsync(Func<OwnedPartition, CancellationToken, Task> work, CancellationToken cancellationToken = default)
@@ -61,8 +62,7 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
             var ended = new TaskCompletionSource();
             var added = Runner.Add(new(
                 (partition, _, stop) => work(partition, stop),
-                failure => ended.SetFromTask(failure is null ? Task.CompletedTask : Task.FromException(failure)))
-            { Restarts = true });
+                failure => ended.SetFromTask(failure is null ? Task.CompletedTask : Task.FromException(failure))));
             using var cancellation = cancellationToken.Register(added.Dispose);
             await ended.Task.ContinueInline();
         }
@@ -73,7 +73,8 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
     /// <param name="work">Returns the work for a partition. Called on a thread of RxRaft, for all partitions concurrently.</param>
     /// <returns>
     /// A cold observable: each subscription runs the work by itself. Values arrive one at a time, on the thread on which the work emits
-    /// them. It completes when the member leaves. An error of the work ends it, and the work on all partitions: catch errors within it.
+    /// them. It completes when the member leaves. An error of the work does not reach the observer: it counts like an exception in
+    /// <see cref="RunWhileOwnerAsync"/>, so the work is subscribed again after a pause.
     /// </returns>
     /// <exception cref="InvalidOperationException">The group has no partitions.</exception>
     /// <remarks>

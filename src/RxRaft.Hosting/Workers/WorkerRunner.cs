@@ -1,8 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Generic;
-using System.Collections.Immutable;
 using System.Linq;
-using System.Reactive;
 using System.Reactive.Concurrency;
 using System.Reactive.Disposables;
 using System.Reactive.Linq;
@@ -12,21 +10,22 @@ using System.Threading.Tasks;
 
 namespace RxRaft.Hosting;
 
+/// <summary>Work that runs on each partition of a member.</summary>
+/// <param name="Run">Gets the partition, a function that says whether the lease is still held, and a token that stops it.</param>
+/// <param name="OnEnded">Called once, after the last run: with the reason if the node of the member has halted, otherwise with null.</param>
+internal sealed record PartitionWork(Func<OwnedPartition, Func<bool>, CancellationToken, Task> Run, Action<Exception?> OnEnded);
+
 /// <summary>Carries out what the <see cref="WorkerSchedule"/> of one member decides. Thread-safe.</summary>
-/// <remarks>Steps and effects run one at a time, on a thread that has brought an input. They never block.</remarks>
 internal sealed class WorkerRunner : IDisposable
 {
     /// <summary>Enough for a fail-over. Without a cluster, a longer wait would only delay the end of the process.</summary>
     private static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(3);
 
-    private static readonly TimeSpan FirstRestartPause = TimeSpan.FromSeconds(1), MaxRestartPause = TimeSpan.FromSeconds(30);
-
-    private readonly ConcurrentDictionary<RunKey, string> runProblems = [];
     private readonly ConcurrentDictionary<int, PartitionWork> works = [];
-    private readonly Dictionary<RunKey, Action> stops = [];
+    private readonly ConcurrentDictionary<RunKey, WorkRun> runs = [];
     private readonly SerialDisposable observation = new();
     private readonly AsyncSubject<Unit> left = new();
-    private readonly IObserver<WorkerInput> inputs;
+    private readonly ReducerRunner<WorkerSchedule, WorkerInput, WorkerEffect> runner;
     private readonly WorkerServices services;
     private readonly GroupMember self;
     private readonly MemberKey key;
@@ -35,35 +34,35 @@ internal sealed class WorkerRunner : IDisposable
     private volatile Exception? failure;
     private volatile string? memberProblem = "this process has not joined yet";
     private int lastWork;
-    private bool isDelayLogged;
+    private bool? wasRefused;       // null unless the last join has failed
 
     public WorkerRunner(WorkerServices services, string group, int partitions, GroupMember self)
     {
         (this.services, this.partitions, this.self, key) = (services, partitions, self, new(group, self.Id));
-        var steps = new Subject<WorkerInput>();
-        steps.Scan(new WorkerSchedule(), (schedule, input) => schedule.Step(input)).Subscribe(step => step.Effects.ForEach(Execute));
-        inputs = Observer.Synchronize(steps, preventReentrancy: true);
-        inputs.OnNext(new WorkerInput.Started());
+        runner = new(services.Scheduler, () => services.Leases.Now, new(), static () => new WorkerInput.Tick(), Execute);
+        runner.Step(new WorkerInput.Tick());
     }
 
-    /// <summary>Emits when the member has left. Fails if the cluster has refused it, or its node has halted.</summary>
+    /// <summary>Emits when the member has left. Fails if its node has halted.</summary>
     public IObservable<Unit> Left => left;
 
     /// <summary>Says why this member does not do all its work at the moment; null if it does.</summary>
-    public string? Problem => (runProblems.Values.Min(StringComparer.Ordinal) ?? memberProblem) is { } problem
-        ? $"In the group '{key.Group}', {problem}"
-        : null;
+    public string? Problem => (FindRunProblem() ?? memberProblem) is { } problem ? $"In the group '{key.Group}', {problem}" : null;
+
+    /// <inheritdoc cref="Supervisor.GetStoppingTime"/>
+    public TimeSpan LongestStoppingTime => runner.State.GetSupervisors()
+        .Fold(TimeSpan.Zero, (longest, one) => Durations.Max(longest, one.Supervisor.GetStoppingTime(services.Leases.Now)));
 
     /// <returns>Cancels the work.</returns>
     public IDisposable Add(PartitionWork work)
     {
         var number = Interlocked.Increment(ref lastWork);
         works[number] = work;
-        inputs.OnNext(new WorkerInput.WorkAdded(number));
-        return Disposable.Create(() => inputs.OnNext(new WorkerInput.WorkRemoved(number)));
+        runner.Step(new WorkerInput.WorkAdded(number));
+        return Disposable.Create(() => runner.Step(new WorkerInput.WorkRemoved(number)));
     }
 
-    public void Leave() => inputs.OnNext(new WorkerInput.LeaveRequested());
+    public void Leave() => runner.Step(new WorkerInput.LeaveRequested());
 
     /// <summary>Stops all work, and waits for nothing. The timers of the process end next.</summary>
     public void Dispose()
@@ -73,59 +72,98 @@ internal sealed class WorkerRunner : IDisposable
         ReportLeft();
     }
 
+    private string? FindRunProblem() => runner.State.GetSupervisors().AsEnumerable()
+        .OrderByDescending(one => one.Supervisor.Health)
+        .Select(one => one.Supervisor switch
+        {
+            { Health: WorkHealth.Stuck } => $"the work on partition {one.Partition} does not end although its token is cancelled",
+            { Health: not WorkHealth.Working, Failures.Case: FailureStreak failures } =>
+                $"the work on partition {one.Partition} has failed with {failures.Error}",
+            _ => null,
+        })
+        .FirstOrDefault(problem => problem is not null);
+
+    /// <remarks>Requests are deferred, because the thread that submits one may have to run a step of its node.</remarks>
     private void Execute(WorkerEffect effect)
     {
         switch (effect)
         {
-            case WorkerEffect.Join(var epoch): _ = JoinAsync(epoch); break;
+            case WorkerEffect.Join join: BeginJoin(join); break;
             case WorkerEffect.Observe(var epoch): Observe(epoch, lease!); break;
-            case WorkerEffect.Report report: _ = ReportAsync(report); break;
-            case WorkerEffect.Start(var run, var partition): Start(run, new(partition, run.Token, self), lease!); break;
-            case WorkerEffect.Stop(var run): Stop(run); break;
+            case WorkerEffect.Report report: runner.Defer(() => _ = ReportAsync(report)); break;
+            case WorkerEffect.Start(var run, var token): Start(run, new(run.Partition, token, self), lease!); break;
+            case WorkerEffect.Cancel(var run): runs.GetValueOrDefault(run)?.Cancel(CancelOnOtherThread); break;
+            case WorkerEffect.WarnOfStuckRun(var run): services.Log(logger => logger.PartitionWorkStuck(run.Partition, key.Group)); break;
             case WorkerEffect.EndWork(var work): EndWork(work); break;
-            case WorkerEffect.Leave: _ = LeaveAsync(); break;
+            case WorkerEffect.Leave: runner.Defer(() => _ = LeaveAsync()); break;
             default: throw Unreachable.Case(effect);
         }
     }
 
-    private async Task JoinAsync(int epoch)
+    private void BeginJoin(WorkerEffect.Join join)
     {
         observation.Disposable = null;
         lease?.Dispose();
         try
         {
-            var keeper = services.Leases;
-            var added = lease = keeper.Add(_ => inputs.OnNext(new WorkerInput.LeaseHeld(epoch)), reason => OnLost(epoch, reason));
-            var join = new WorkerCommand.Join(key, self.Value, partitions, added.Id, keeper.Lifetime, keeper.SeenToken);
-            var result = await ProposeAsync(join).ContinueInline();
-            if (result.Problem.Case is string problem) throw new InvalidOperationException(problem);
+            var added = lease = services.Leases.Add(_ => runner.Step(new WorkerInput.LeaseHeld(join.Epoch)), why => OnLost(join.Epoch, why));
+            runner.Defer(() => _ = JoinAsync(join, added));
+        }
+        catch (ObjectDisposedException)
+        {
+            Leave();
+        }
+    }
 
-            isDelayLogged = false;
+    private async Task JoinAsync(WorkerEffect.Join join, LeaseHandle added)
+    {
+        try
+        {
+            var keeper = services.Leases;
+            var command = new WorkerCommand.Join(key, self.Value, partitions, added.Id, keeper.Lifetime, keeper.SeenToken)
+            {
+                Process = keeper.Process,
+                Running = new(join.Running.AsEnumerable()),
+            };
+            var result = await ProposeAsync(command).ContinueInline();
+            if (result.Problem.Case is string problem)
+            {
+                OnJoinFailed(join.Epoch, problem, isRefused: true);
+                return;
+            }
+
+            wasRefused = null;
             added.Confirm();
             added.Hold(fencingToken: 0);
         }
         catch (Exception delay) when (delay is RaftRequestException or ResultLostException)
         {
-            if (!isDelayLogged) services.Log(logger => logger.JoinDelayed(key.Group, delay.Message));
-            memberProblem = $"this process cannot join: {delay.Message}";
-            isDelayLogged = true;
-            PostAfterPause(new WorkerInput.EpochEnded(epoch));
+            OnJoinFailed(join.Epoch, delay.Message, isRefused: false);
         }
         catch (ObjectDisposedException stopped) when (stopped.InnerException is null)
         {
             Leave();
         }
-        catch (Exception refusal)
+        catch (Exception halt)
         {
-            services.Log(logger => logger.JoinFailed(key.Group, refusal.Message));
-            Fail(refusal);
+            Fail(halt);
         }
+    }
+
+    /// <remarks>Not even a refusal ends the member. It would end the host, and so a voter that may be needed for the repair.</remarks>
+    private void OnJoinFailed(int epoch, string problem, bool isRefused)
+    {
+        memberProblem = $"this process cannot join: {problem}";
+        if (wasRefused != isRefused)
+            services.Log(isRefused ? logger => logger.JoinRefused(key.Group, problem) : logger => logger.JoinDelayed(key.Group, problem));
+        wasRefused = isRefused;
+        runner.Step(new WorkerInput.JoinFailed(epoch, isRefused));
     }
 
     private void OnLost(int epoch, string reason)
     {
         memberProblem = $"the lease is lost: {reason}";
-        inputs.OnNext(new WorkerInput.EpochEnded(epoch));
+        runner.Step(new WorkerInput.LeaseLost(epoch));
         services.Log(logger => logger.MemberLeaseLost(key.Group, reason));
     }
 
@@ -139,90 +177,56 @@ internal sealed class WorkerRunner : IDisposable
     private void Observe(int epoch, LeaseHandle held)
     {
         services.Log(logger => logger.GroupJoined(key.Group, key.Id));
-        observation.Disposable = services.Observe(WorkersPart.Assignments, key, isTemporary: _ => true).Subscribe(OnAssigned, Fail, Leave);
+        var subscription = new SingleAssignmentDisposable();
+        observation.Disposable = subscription;
+        var views = services.Observe(WorkersPart.Assignments, key, isTemporary: _ => true);
+        runner.Defer(() => subscription.Disposable = views.Subscribe(OnView, Fail, Leave));
 
-        void OnAssigned(ImmutableList<Assignment> assignments)
+        void OnView(MemberView view)
         {
-            if (!held.Lost.IsCancellationRequested) memberProblem = null;
-            if (assignments is [.., var newest]) held.Hold(newest.Token);
-            inputs.OnNext(new WorkerInput.Assigned(epoch, assignments));
+            if (!held.Lost.IsCancellationRequested)
+                memberProblem = view.IsSick ? "this process gets fewer partitions, because work has failed here and runs elsewhere" : null;
+            held.Hold(view.Token);
+            runner.Step(new WorkerInput.Assigned(epoch, toSeq(view.Assignments).Strict()));
         }
     }
 
     private async Task ReportAsync(WorkerEffect.Report report)
     {
-        var command = new WorkerCommand.Report(key, report.Sequence, report.HasWork, new(report.Released.AsEnumerable()));
-        if (await TryProposeAsync(command).ContinueInline()) inputs.OnNext(new WorkerInput.ReportEnded(report.Sequence, IsApplied: true));
-        else PostAfterPause(new WorkerInput.ReportEnded(report.Sequence, IsApplied: false));
-    }
-
-    private void Start(RunKey run, OwnedPartition partition, LeaseHandle held)
-    {
-        var (work, stop, warning) = (works[run.Work], new CancellationTokenSource(), new SingleAssignmentDisposable());
-        stops[run] = () =>
+        var command = new WorkerCommand.Report(key, report.Sequence, report.HasWork, new(report.Released.AsEnumerable()))
         {
-            services.Threads.Run(() => LostTokens.CancelAndIgnoreFailures(stop));
-            warning.Disposable = services.Scheduler.Schedule(services.Leases.Lifetime, ReportStuck);
+            Health = new(report.Health.AsEnumerable()),
+            Node = services.Host?.Running?.Node.Id.Value ?? 0,
         };
-        services.WorkThreads.Run(() => _ = RunAsync(FirstRestartPause));
-
-        async Task RunAsync(TimeSpan restartPause)
-        {
-            runProblems.TryRemove(run, out _);
-            var outcome = await work.RunAsync(partition, held, stop.Token).ContinueInline();
-            if (outcome.Case is not Exception error)
-            {
-                End();
-                return;
-            }
-
-            // Work that is being stopped may fail in any way, such as with the cancellation of its database or a refused token.
-            var isStopping = stop.IsCancellationRequested || held.Lost.IsCancellationRequested;
-            var next = isStopping ? "while it was being stopped" : work.Restarts ? "and starts again" : "and stops on all partitions";
-            services.Log(logger => logger.PartitionWorkFailed(error, partition.Number, key.Group, next));
-            if (isStopping) End();
-            else if (work.Restarts) RestartAfter(restartPause, error);
-            else EndWith(error);
-        }
-
-        // A stop ends the pause. The next run then returns at once.
-        void RestartAfter(TimeSpan pause, Exception error)
-        {
-            runProblems[run] = $"the work on partition {partition.Number} has failed with {error.GetType().Name}";
-            Observable.Timer(pause, services.Scheduler).TakeUntil(stop.Token).Subscribe(
-                _ => { }, onCompleted: () => services.WorkThreads.Run(() => _ = RunAsync(Durations.Min(2 * pause, MaxRestartPause))));
-        }
-
-        void EndWith(Exception error)
-        {
-            work.RecordFailure(error);
-            inputs.OnNext(new WorkerInput.WorkRemoved(run.Work));
-            End();
-        }
-
-        void End()
-        {
-            warning.Dispose();
-            runProblems.TryRemove(run, out _);
-            inputs.OnNext(new WorkerInput.RunEnded(run));
-        }
-
-        void ReportStuck()
-        {
-            runProblems[run] = $"the work on partition {partition.Number} does not end although its token is cancelled";
-            if (warning.IsDisposed) runProblems.TryRemove(run, out _);      // it has ended just now
-            else services.Log(logger => logger.PartitionWorkStuck(partition.Number, key.Group));
-        }
+        runner.Step(new WorkerInput.ReportEnded(report.Sequence, IsApplied: await TryProposeAsync(command).ContinueInline()));
     }
 
-    private void Stop(RunKey run)
+    private void Start(RunKey runKey, OwnedPartition partition, LeaseHandle held)
     {
-        if (stops.Remove(run, out var stop)) stop();
+        var work = works[runKey.Work];
+        var run = runs[runKey] = new(stop => work.Run(partition, IsHeld, stop), IsHeld, LogFailure, OnEnded);
+        services.WorkThreads.Run(run.Begin);
+
+        bool IsHeld() => !held.Lost.IsCancellationRequested;
+
+        void LogFailure(Exception error, bool isStopping) => services.Log(logger =>
+        {
+            logger.WorkFailed(error, TextFormat.Invariant($"partition {partition.Number} in the group '{key.Group}'"), isStopping);
+            if (!isStopping) services.CountFailure(key.Group);
+        });
+
+        void OnEnded(SupervisorInput outcome)
+        {
+            runs.TryRemove(runKey, out _);
+            runner.Step(new WorkerInput.RunEnded(runKey, outcome));
+        }
     }
+
+    private void CancelOnOtherThread(CancellationTokenSource stop) => services.Threads.Run(() => LostTokens.CancelAndIgnoreFailures(stop));
 
     private void EndWork(int number)
     {
-        if (works.TryRemove(number, out var work)) services.Threads.Run(() => work.End(failure));
+        if (works.TryRemove(number, out var work)) services.Threads.Run(() => work.OnEnded(failure));
     }
 
     /// <remarks>If the command does not arrive, the lease expires.</remarks>
@@ -241,8 +245,6 @@ internal sealed class WorkerRunner : IDisposable
         if (failure is null) left.OnCompleted();
         else left.OnError(failure);
     });
-
-    private void PostAfterPause(WorkerInput input) => services.Scheduler.Schedule(WorkerServices.RetryPause, () => inputs.OnNext(input));
 
     private Task<WorkerResult> ProposeAsync(WorkerCommand command) => services.Client.ProposeAsync(command).CompleteOn(services.Scheduler);
 

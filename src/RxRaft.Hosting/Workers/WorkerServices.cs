@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using System.Reactive.Concurrency;
 using System.Reactive.Linq;
 using Microsoft.Extensions.Logging;
@@ -11,7 +12,11 @@ internal sealed record WorkerServices(
     IRaftClient<WorkerTable, WorkerCommand, WorkerResult> Client, LeaseKeeper Leases, IScheduler Scheduler, ObserverScheduler Threads,
     ILogger Logger)
 {
-    public static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(500);
+    /// <summary>Null in a client.</summary>
+    public RaftHost? Host { get; init; }
+
+    /// <summary>Counts the runs that have failed; null without metrics.</summary>
+    public Counter<long>? Failures { get; init; }
 
     /// <summary>Runs the work on partitions. It may block for ever, so it must not take the threads that its cancellation needs.</summary>
     public ObserverScheduler WorkThreads => Threads.IsConcurrent ? ObserverThreads.ForHandlers : Threads;
@@ -21,8 +26,20 @@ internal sealed record WorkerServices(
         RaftQuery<WorkerTable, TArgument, T> query, TArgument argument, Func<RejectionCause, bool> isTemporary) =>
         Client.Observe(query, argument).Select(value => value.Result).RetryWhen(failures => failures.SelectMany(failure =>
             failure is RaftRequestException { Outcome: RequestOutcome.Rejected(var cause, _) } && isTemporary(cause)
-                ? Observable.Timer(RetryPause, Scheduler)
+                ? Observable.Timer(WorkerSchedule.RetryPause, Scheduler)
                 : Observable.Throw<long>(failure)));
+
+    public void CountFailure(string group)
+    {
+        try
+        {
+            Failures?.Add(1, RaftMetrics.Tag("rxraft.workers.group", group));
+        }
+        catch (Exception)
+        {
+            // A listener that fails must not end the process.
+        }
+    }
 
     public void Log(Action<ILogger> write) => Threads.Run(() => write(Logger));
 }

@@ -5,12 +5,18 @@ using System.Text;
 
 namespace RxRaft.Hosting;
 
-/// <summary>The replicated state of the workers. It keeps nothing of a group without members.</summary>
+/// <summary>The replicated state of the workers.</summary>
 /// <param name="Revision">Grows with each change of the groups, but not with renewals.</param>
 internal sealed record WorkerTable(LeaseTable Leases, ImmutableSortedDictionary<string, GroupState> Groups, long Revision)
 {
     /// <summary>Grows only when a member comes or goes. Each of many members may observe the list of all.</summary>
     public long MembersRevision { get; init; }
+
+    /// <summary>For each holder of leases, and so for each process, the sum of its shares in all groups.</summary>
+    public ImmutableSortedDictionary<Guid, int> Loads { get; init; } = ImmutableSortedDictionary<Guid, int>.Empty;
+
+    /// <summary>No <see cref="GroupState.NextReview"/> is earlier.</summary>
+    public TimeSpan NextReview { get; init; } = TimeSpan.MaxValue;
 
     public MemberState? Find(MemberKey key) => Groups.GetValueOrDefault(key.Group)?.Members.GetValueOrDefault(key.Id);
 }
@@ -37,9 +43,16 @@ internal sealed class WorkerStateMachine(int maxMembers = 2_000, int maxGroups =
 
     public WorkerCommand Wrap(LeaseCommand command) => new WorkerCommand.ForLeases(command);
 
-    public IReadOnlyList<LeaseId> Unwrap(WorkerResult result) => result.Leases;
+    public LeaseResult Unwrap(WorkerResult result) => result.Leases!;
 
-    public override Option<Timer<WorkerCommand>> GetNextTimer(WorkerTable state) => state.Leases.GetNextTimer(Wrap);
+    public override Option<Timer<WorkerCommand>> GetNextTimer(WorkerTable state)
+    {
+        var expiry = state.Leases.GetNextTimer(Wrap);
+        if (state.NextReview == TimeSpan.MaxValue) return expiry;
+
+        var review = new Timer<WorkerCommand>(state.NextReview, new WorkerCommand.Review());
+        return expiry.Match(review.Or, review);
+    }
 
     public override WorkerTable ApplyRestore(WorkerTable state, bool isCopy, ApplyContext context) =>
         state with { Leases = state.Leases.ApplyRestore(context) };
@@ -49,10 +62,12 @@ internal sealed class WorkerStateMachine(int maxMembers = 2_000, int maxGroups =
         var table = state with { Leases = state.Leases.Advance(context, (command as WorkerCommand.Join)?.SeenToken ?? 0) };
         return command switch
         {
-            WorkerCommand.Join join when FindProblem(table, join) is { IsSome: true } problem => (table, new(problem, [])),
-            WorkerCommand.Join join => (Join(table, join, context), WorkerResult.Done),
-            WorkerCommand.Report report => (Report(table, report), WorkerResult.Done),
-            WorkerCommand.Leave(var member) => (Leave(table, member), WorkerResult.Done),
+            WorkerCommand.Join join when FindProblem(table, join) is { IsSome: true } problem => (table, new(problem)),
+            WorkerCommand.Join join => (Join(MakeRoom(table, join.Member.Group), join, context), WorkerResult.Done),
+            WorkerCommand.Report report => (Report(table, report, context), WorkerResult.Done),
+            WorkerCommand.Leave(var member) => (Leave(table, member, context), WorkerResult.Done),
+            WorkerCommand.Drain(var node) => (Drain(table, node, context), WorkerResult.Done),
+            WorkerCommand.Review => (Review(table, context), WorkerResult.Done),
             WorkerCommand.ForLeases(var inner) => ApplyToLeases(table, inner, context),
             _ => throw Unreachable.Case(command),
         };
@@ -67,67 +82,107 @@ internal sealed class WorkerStateMachine(int maxMembers = 2_000, int maxGroups =
         var earlier = table.Find(join.Member);
         if (earlier?.Lease.Number >= join.Lease.Number) return table;
 
-        var leases = (earlier is null ? table.Leases : table.Leases.Remove(earlier.Lease)).Grant(join.Lease, join.Lifetime, context);
-        var member = earlier is null ? new(join.Value, join.Lease, []) : earlier with { Lease = join.Lease, Assignments = [] };
-        foreach (var kept in earlier?.Assignments.Where(assignment => !assignment.IsRevoked) ?? [])
-            (member, leases) = member.Assign(kept.Number, leases);
-
         var (name, id) = join.Member;
-        var group = table.Groups.GetValueOrDefault(name) ?? new(join.Partitions, ImmutableSortedDictionary<Guid, MemberState>.Empty);
-        return Rebalance(table with { Leases = leases }, name, group.SetMember(id, member));
+        var group = table.Groups.GetValueOrDefault(name) ?? GroupState.Create(join.Partitions);
+        var others = earlier is null ? table.Leases : table.Leases.Remove(earlier.Lease);
+        var granted = others.Grant(join.Lease, join.Lifetime, join.Process, context);
+        var (member, leases) = earlier?.JoinAgain(join.Lease, join.Running, granted)
+            ?? (group.CreateMember(join, context.ElapsedTime), granted);
+        return Rebalance(table with { Leases = leases }, name, group.SetMember(id, member), context);
     }
 
-    private static WorkerTable Report(WorkerTable table, WorkerCommand.Report report)
+    private static WorkerTable Report(WorkerTable table, WorkerCommand.Report report, ApplyContext context) =>
+        report.Sequence > table.Find(report.Member)?.Sequence
+            ? Rebalance(table, report.Member.Group, table.Groups[report.Member.Group].Record(report, context.ElapsedTime), context)
+            : table;
+
+    private static WorkerTable Leave(WorkerTable table, MemberKey key, ApplyContext context)
     {
-        if (table.Find(report.Member) is not { } member || report.Sequence <= member.Sequence) return table;
+        if (table.Find(key) is not { } member) return table;
 
-        var released = report.Released.ToHashSet();
-        var rest = member.Assignments.RemoveAll(assignment => released.Contains(assignment.Token));
-        var updated = member with { Sequence = report.Sequence, HasWork = report.HasWork, Assignments = rest };
-        return Rebalance(table, report.Member.Group, table.Groups[report.Member.Group].SetMember(report.Member.Id, updated));
+        var group = table.Groups[key.Group].Remove(key.Id, hasDied: false, context.ElapsedTime);
+        return Rebalance(table with { Leases = table.Leases.Remove(member.Lease) }, key.Group, group, context);
     }
 
-    private static WorkerTable Leave(WorkerTable table, MemberKey key) =>
-        table.Find(key) is { } member ? RemoveEnded(table with { Leases = table.Leases.Remove(member.Lease) }, key.Group) : table;
+    private static WorkerTable Drain(WorkerTable table, ulong node, ApplyContext context) => table.Groups
+        .Where(group => group.Value.Members.Values.Any(member => member.Node == node))
+        .Aggregate(table, (current, group) => Rebalance(current, group.Key, group.Value.Drain(node, context.ElapsedTime), context));
+
+    private static WorkerTable Review(WorkerTable table, ApplyContext context)
+    {
+        var due = table.Groups.Where(group => group.Value.NextReview <= context.ElapsedTime);
+        var reviewed = due.Aggregate(table, (current, group) => Rebalance(current, group.Key, group.Value, context));
+        return reviewed with { NextReview = reviewed.Groups.Values.Select(one => one.NextReview).DefaultIfEmpty(TimeSpan.MaxValue).Min() };
+    }
 
     private static (WorkerTable, WorkerResult) ApplyToLeases(WorkerTable table, LeaseCommand command, ApplyContext context)
     {
         var (leases, expired, result) = table.Leases.Apply(command, context);
-        var updated = table with { Leases = leases };
-        return (expired is [] ? updated : table.Groups.Keys.Aggregate(updated, RemoveEnded), new(None, new(result)));
+        var names = expired is [] ? [] : table.Groups.Keys;
+        return (names.Aggregate(table with { Leases = leases }, (current, name) => RemoveDead(current, name, context)), new(None, result));
     }
 
     /// <summary>Removes all members without a lease at once, so that no partition goes to one of them.</summary>
-    private static WorkerTable RemoveEnded(WorkerTable table, string name)
+    private static WorkerTable RemoveDead(WorkerTable table, string name, ApplyContext context)
     {
         var group = table.Groups[name];
-        var ended = group.Members.Where(member => !table.Leases.Contains(member.Value.Lease)).Select(member => member.Key).ToList();
-        return ended is [] ? table : Rebalance(table, name, group with { Members = group.Members.RemoveRange(ended) });
+        var dead = group.Members.Where(member => !table.Leases.Contains(member.Value.Lease)).Select(member => member.Key).ToList();
+        var rest = dead.Aggregate(group, (current, id) => current.Remove(id, hasDied: true, context.ElapsedTime));
+        return dead is [] ? table : Rebalance(table, name, rest, context);
     }
 
-    private static WorkerTable Rebalance(WorkerTable table, string name, GroupState changed)
+    private static WorkerTable Rebalance(WorkerTable table, string name, GroupState changed, ApplyContext context)
     {
-        var (group, leases) = changed.RevokeSurplus().AssignFree(table.Leases);
-        var hasSameMembers = table.Groups.GetValueOrDefault(name)?.Members.Count == group.Members.Count;
-        return new(leases, group.Members.IsEmpty ? table.Groups.Remove(name) : table.Groups.SetItem(name, group), table.Revision + 1)
+        var before = table.Groups.GetValueOrDefault(name);
+        var ownLoads = SumShares(before);
+        var (group, leases) = new GroupBalancer(changed, table.Leases, GetOtherLoad, context).Run();
+        var isForgotten = group.Members.IsEmpty && group.KeptUntil <= context.ElapsedTime;
+        return new(leases, isForgotten ? table.Groups.Remove(name) : table.Groups.SetItem(name, group), table.Revision + 1)
         {
-            MembersRevision = table.MembersRevision + (hasSameMembers ? 0 : 1),
+            MembersRevision = table.MembersRevision + (before?.Members.Count == group.Members.Count ? 0 : 1),
+            Loads = ReplaceShares(table.Loads, ownLoads, SumShares(group)),
+            NextReview = isForgotten ? table.NextReview : Durations.Min(table.NextReview, group.NextReview),
         };
+
+        int GetOtherLoad(Guid holder) => table.Loads.GetValueOrDefault(holder) - ownLoads.GetValueOrDefault(holder);
     }
+
+    private static ImmutableSortedDictionary<Guid, int> ReplaceShares(
+        ImmutableSortedDictionary<Guid, int> loads, Dictionary<Guid, int> before, Dictionary<Guid, int> after)
+    {
+        foreach (var holder in before.Keys.Union(after.Keys))
+        {
+            var change = after.GetValueOrDefault(holder) - before.GetValueOrDefault(holder);
+            if (change == 0) continue;
+
+            var load = loads.GetValueOrDefault(holder) + change;
+            loads = load == 0 ? loads.Remove(holder) : loads.SetItem(holder, load);
+        }
+
+        return loads;
+    }
+
+    private static Dictionary<Guid, int> SumShares(GroupState? group) =>
+        (group?.Members.Values ?? []).AggregateBy(member => member.Lease.Holder, 0, (sum, member) => sum + member.Share).ToDictionary();
+
+    /// <summary>Groups that are only kept for an alarm must not keep a new one out.</summary>
+    private WorkerTable MakeRoom(WorkerTable table, string name) => table.Groups.Count < maxGroups || table.Groups.ContainsKey(name)
+        ? table
+        : table with { Groups = table.Groups.RemoveRange(table.Groups.Where(one => one.Value.Members.IsEmpty).Select(one => one.Key)) };
 
     private Option<string> FindProblem(WorkerTable table, WorkerCommand.Join join)
     {
         var name = join.Member.Group;
         if ((FindProblem(name, join.Partitions, join.Value) | table.Leases.TokenProblem) is { IsSome: true } problem) return problem;
 
-        return table.Groups.GetValueOrDefault(name) switch
+        return (table.Groups.GetValueOrDefault(name), table.Find(join.Member)) switch
         {
-            { Partitions: var count } when count != join.Partitions =>
-                $"The group '{name}' has {count} partitions, not {join.Partitions}: use the same number in all workers. To change it, "
-                + "stop all members and wait until they are gone, or use another name",
-            { Members.Count: var count } when count >= maxMembers && table.Find(join.Member) is null =>
+            (_, { } member) when table.Leases.Entries[member.Lease].IsRevoked =>
+                "An operator has revoked its lease, or a backup was restored: it joins again when that lease has expired",
+            ({ Members.Count: var count }, null) when count >= maxMembers =>
                 $"The group '{name}' has its maximum of {maxMembers} members: join it once in each process",
-            null when table.Groups.Count >= maxGroups => $"The cluster has its maximum of {maxGroups} groups: use partitions of one group",
+            (null, _) when MakeRoom(table, name).Groups.Count >= maxGroups =>
+                $"The cluster has its maximum of {maxGroups} groups: use partitions of one group",
             _ => Option<string>.None,
         };
     }

@@ -7,8 +7,8 @@ namespace RxRaft.Hosting;
 /// <summary>The part of the workers, with its queries and its tables for operators.</summary>
 internal static class WorkersPart
 {
-    public static readonly RaftQuery<WorkerTable, MemberKey, ImmutableList<Assignment>> Assignments =
-        new("assignments", (table, member) => table.Find(member)?.Assignments ?? [])
+    public static readonly RaftQuery<WorkerTable, MemberKey, MemberView> Assignments =
+        new("assignments", (table, key) => MemberView.Of(table.Find(key)))
         {
             GetRevision = GetRevision,
             GetSource = (table, member) => member.Group is null ? null : table.Find(member),
@@ -26,27 +26,46 @@ internal static class WorkersPart
     public static readonly RaftPart<WorkerTable, WorkerCommand, WorkerResult> Instance =
         new("workers", new WorkerStateMachine(), Assignments, Members, Shares) { Describe = Describe };
 
+    public static string GetName(PartitionState state) => $"{state}".ToLowerInvariant();
+
     private static long GetRevision(object? table) => ((WorkerTable)table!).Revision;
 
     private static IEnumerable<Share> GetShares(WorkerTable table, string group) => table.Groups.GetValueOrDefault(group)?.Members
         .Select(member => new Share(new(member.Key, member.Value.Value), member.Value.Assignments)) ?? [];
 
-    private static IEnumerable<PartTable> Describe(WorkerTable table) =>
+    private static IEnumerable<PartTable> Describe(WorkerTable table, DateTimeOffset now) =>
     [
-        new("members", ["group", "value", "partitions", "member"],
-            from name in table.Groups.Keys
-            from share in GetShares(table, name)
-            select new[] { name, share.Member.Value, $"{share.Assignments.Count}", $"{share.Member.Id}" }),
-        new("owners", ["group", "partition", "value", "state", "token", "member"],
-            table.Groups.Keys.SelectMany(name => DescribeOwners(table, name))),
+        new("members", ["group", "value", "partitions", "state", .. LeaseTable.Columns],
+            from entry in table.Groups
+            from member in entry.Value.Members.Values
+            let holder = table.Leases.Describe(member.Lease, now)
+            select (string[])[entry.Key, member.Value, $"{member.Assignments.Count}", DescribeState(entry.Value, member), .. holder]),
+        new("owners", ["group", "partition", "value", "state", "token", .. LeaseTable.Columns],
+            table.Groups.Keys.SelectMany(name => DescribeOwners(table, name, now))),
     ];
 
-    private static IEnumerable<string[]> DescribeOwners(WorkerTable table, string name) =>
-        from share in GetShares(table, name)
-        from assignment in share.Assignments
+    private static string DescribeState(GroupState group, MemberState member) =>
+        !member.HasWork ? "no work"
+        : member.Partitions != group.Partitions ? $"wants {member.Partitions} partitions"
+        : member.Sickness is { IsResting: true } ? "sick"
+        : member is { Share: 0, WaitsUntil.Ticks: > 0 } ? "waits"
+        : "ready";
+
+    private static IEnumerable<string[]> DescribeOwners(WorkerTable table, string name, DateTimeOffset now) =>
+        from member in table.Groups[name].Members.Values
+        from assignment in member.Assignments
         orderby assignment.Number
-        let state = assignment.IsRevoked ? "stopping" : "owned"
-        select new[] { name, $"{assignment.Number}", share.Member.Value, state, $"{assignment.Token}", $"{share.Member.Id}" };
+        let state = GetName(table.Groups[name].GetState(assignment))
+        let holder = table.Leases.Describe(member.Lease, assignment.Since, now)
+        select (string[])[name, $"{assignment.Number}", member.Value, state, $"{assignment.Token}", .. holder];
+}
+
+/// <summary>What a member observes of itself.</summary>
+/// <param name="Token">See <see cref="MemberState.Token"/>.</param>
+internal sealed record MemberView(ImmutableList<Assignment> Assignments, long Token, bool IsSick)
+{
+    public static MemberView Of(MemberState? member) =>
+        new(member?.Assignments ?? [], member?.Token ?? 0, IsSick: member?.Sickness?.IsResting == true);
 }
 
 /// <summary>The partitions of one member.</summary>

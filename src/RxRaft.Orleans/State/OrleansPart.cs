@@ -7,7 +7,10 @@ namespace RxRaft.Orleans;
 internal static class OrleansPart
 {
     public static RaftPart<OrleansState, OrleansCommand, Answer<bool>> Definition { get; } =
-        new("orleans", new OrleansStateMachine(), OrleansQueries.All) { Describe = state => [DescribeSilos(state), DescribeSizes(state)] };
+        new("orleans", new OrleansStateMachine(), OrleansQueries.All)
+        {
+            Describe = (state, _) => [DescribeSilos(state), DescribeSizes(state)],
+        };
 
     /// <summary>Dead silos come last, because there may be a thousand.</summary>
     private static PartTable DescribeSilos(OrleansState state) => new(

@@ -24,6 +24,21 @@ internal static class DataCommands
             });
     }
 
+    public static Command CreateRevoke()
+    {
+        var part = new Argument<string>("part") { Description = "Such as locks or workers." };
+        var lease = new Argument<string>("lease") { Description = "From the column LEASE of rxraft parts." };
+        return new Command("revoke", "End the lease of a lock or of a worker, such as one that hangs.") { part, lease }
+            .WithConnectionOptions().WithAction(async (input, output, cancellationToken) =>
+            {
+                using var client = input.Connect();
+                var request = new { Part = input.GetValue(part), Lease = input.GetValue(lease) };
+                await client.ChangeAsync(HttpMethod.Post, "revoke", request, cancellationToken);
+                output.Print(request, $"Revoked {request.Lease}. The next holder starts when the old one has released it, or it expires.");
+                return ExitCode.Success;
+            });
+    }
+
     public static Command CreateState()
     {
         var part = new Option<string>("--part") { HelpName = "name", Description = "Print the state of this part instead." };

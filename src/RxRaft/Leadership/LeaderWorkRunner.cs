@@ -1,76 +1,73 @@
-using System.Collections.Generic;
 using System.Linq;
 using System.Reactive.Concurrency;
 using System.Reactive.Disposables;
 using System.Reactive.Linq;
-using System.Reflection;
 using System.Threading;
 using System.Threading.Tasks;
 
 namespace RxRaft;
 
+/// <summary>What all leader work of a node shares.</summary>
+/// <param name="Leases">The node's lease.</param>
+/// <param name="Timers">Ends the pauses before restarts. It must not run code of the application.</param>
+/// <param name="Now">The node's clock.</param>
+/// <param name="Cancel">Cancels the token of the work at once. Its callbacks may run later.</param>
+/// <param name="LogFailure">Gets the name of the work, its term, its exception, and whether it was already being stopped.</param>
+internal sealed record LeaderWorkServices(
+    LeaseTracker Leases, IScheduler Timers, Func<MonotonicTime> Now, Action<CancellationTokenSource> Cancel,
+    Action<string, Term, Exception, bool> LogFailure);
+
 /// <summary>Runs the work that a node does only while it is the leader. The work is a task or an observable.</summary>
-/// <param name="leases">The node's lease.</param>
 /// <param name="scheduler">Starts tasks.</param>
 /// <param name="observers">Subscribes to observables, and unsubscribes.</param>
-/// <param name="cancel">Cancels the token of the work at once. Its callbacks may run later.</param>
-internal sealed class LeaderWorkRunner(
-    LeaseTracker leases, IScheduler scheduler, ObserverScheduler observers, Action<CancellationTokenSource> cancel)
+/// <param name="report">Submits an input to the node.</param>
+internal sealed class LeaderWorkRunner(LeaderWorkServices services, IScheduler scheduler, ObserverScheduler observers, Action<Input> report)
 {
-    private readonly Lock gate = new();
-    private readonly OrderedDictionary<MethodInfo, string> failures = [];       // by the application's code, until that is added again
+    private readonly Lock gate = new(), alarmGate = new();
     private Seq<LeaderWorkItem> workItems = [];
+    private string? alarm;
     private bool isStopped;
     private Exception? haltReason;
 
     /// <summary>Whether the calling code is part of this work.</summary>
-    public bool IsCaller
+    public bool IsCaller => WorkItems.Exists(workItem => workItem.IsCaller);
+
+    /// <inheritdoc cref="Supervisor.GetStoppingTime"/>
+    public TimeSpan LongestStoppingTime =>
+        WorkItems.Fold(TimeSpan.Zero, (longest, item) => Durations.Max(longest, item.Supervisor.GetStoppingTime(services.Now())));
+
+    private Seq<LeaderWorkItem> WorkItems
     {
         get
         {
-            lock (gate) return workItems.Exists(workItem => workItem.IsCaller);
+            lock (gate) return workItems;
         }
     }
 
-    /// <summary>Runs work in every lease, until it fails, the node stops or the token is cancelled.</summary>
-    /// <param name="name"><inheritdoc cref="LeaderWorkItem.Name" path="/summary"/></param>
-    /// <param name="keepsFailing"><inheritdoc cref="LeaderWorkItem.KeepsFailing" path="/summary"/></param>
-    public async Task Run(
-        string name, Func<Term, CancellationToken, Task> work, Func<bool> keepsFailing, CancellationToken cancellationToken)
+    /// <summary>Runs work in every lease, until the node stops or the token is cancelled.</summary>
+    /// <param name="name">Names the work in alarms and logs.</param>
+    public async Task Run(string name, Func<Term, CancellationToken, Task> work, CancellationToken cancellationToken)
     {
-        var workItem = Add(
-            name, work.Method, keepsFailing, isObserverCalling: static () => false,
-            (lease, leaseLost) => work(lease.Term, leaseLost), run => scheduler.Schedule(run), _ => { }, cancellationToken);
+        var workItem = Add(new(name, work, run => scheduler.Schedule(run), static () => false), _ => { }, cancellationToken);
         using var cancellation = cancellationToken.Register(() => workItem.Stop(error: null));
         await workItem.Completion.ConfigureAwait(false);
     }
 
-    /// <summary>Subscribes to work in every lease, and forwards its values, until it fails or the node stops.</summary>
+    /// <summary>Subscribes to work in every lease, and forwards its values, until the node stops.</summary>
     /// <remarks>The observers of the result must not throw: see <see cref="ObserverGuard"/>.</remarks>
     public IObservable<T> Observe<T>(Func<Term, IObservable<T>> work) => Observable.Create<T>(observer =>
     {
         var forwarder = new WorkForwarder<T>("WhileLeader", observer, observers);
-        var workItem = Add(
-            "WhileLeader", work.Method, keepsFailing: static () => false, () => forwarder.IsObserverCalling,
-            (lease, leaseLost) => forwarder.Run(() => work(lease.Term), () => leases.IsHeld(lease), leaseLost),
-            observers.Run, forwarder.End, CancellationToken.None);
+        var workItem = Add(new("WhileLeader", Run, observers.Run, () => forwarder.IsObserverCalling), forwarder.End, default);
         return () =>
         {
             forwarder.Close();
             using var scope = observers.EnterNode();
             workItem.Stop(error: null);
         };
-    });
 
-    /// <summary>Returns what the work is doing now.</summary>
-    public LeaderWorkSample TakeSample()
-    {
-        lock (gate)
-            return new(
-                [.. workItems.Choose(item => Optional(item.CancelledRun).Map(run => new CancelledWork(item.Name, run)))],
-                [.. workItems.Filter(item => item.KeepsFailing()).Map(item => item.Name)],
-                failures.Values.LastOrDefault());
-    }
+        Task Run(Term term, CancellationToken leaseLost) => forwarder.Run(() => work(term), () => services.Leases.IsHeld(term), leaseLost);
+    });
 
     /// <summary>Cancels all work, also that which is added later.</summary>
     /// <returns>Completes when all work has returned, except for work that calls this method itself.</returns>
@@ -93,41 +90,46 @@ internal sealed class LeaderWorkRunner(
         return Task.WhenAll(awaited.Map(workItem => workItem.Completion).Strict());
     }
 
-    private LeaderWorkItem Add(
-        string name, MethodInfo code, Func<bool> keepsFailing, Func<bool> isObserverCalling,
-        Func<Lease, CancellationToken, Task> work, Action<Action> start, Action<Exception?> onEnded, CancellationToken cancellationToken)
+    private LeaderWorkItem Add(LeaderWork work, Action<Exception?> onEnded, CancellationToken cancellationToken)
     {
         var watch = new SingleAssignmentDisposable();
         LeaderWorkItem? workItem = null;
-        workItem = new(work, start, leases, cancel, error =>
+        workItem = new(work, services)
         {
-            watch.Dispose();
-            lock (gate)
+            // On another thread, because this one may be ending the lease, and must not run a step of the node within that.
+            OnHealthChanged = () => services.Timers.Schedule(UpdateAlarm),
+            OnEnded = error =>
             {
-                workItems = workItems.Filter(other => other != workItem).Strict();
-
-                // Without the message, which could quote data: a health check shows this text.
-                if (error is not null) failures[code] = $"The work of {name} has failed with {error.GetType().Name}";
-            }
-
-            onEnded(error);
-        })
-        {
-            Name = name,
-            KeepsFailing = keepsFailing,
-            IsObserverCalling = isObserverCalling,
+                watch.Dispose();
+                lock (gate) workItems = workItems.Filter(other => other != workItem).Strict();
+                onEnded(error);
+            },
         };
 
         bool isTooLate;
         lock (gate)
         {
             workItems = workItems.Add(workItem);
-            failures.Remove(code);
             isTooLate = isStopped;
         }
 
         if (isTooLate) workItem.Stop(haltReason);
-        else if (!cancellationToken.IsCancellationRequested) watch.Disposable = leases.Watch(workItem.OnLeaseChanged);
+        else if (!cancellationToken.IsCancellationRequested) watch.Disposable = services.Leases.Watch(workItem.OnLeaseChanged);
         return workItem;
+    }
+
+    /// <summary>While a node leads, no other node does the work that it fails to do.</summary>
+    private void UpdateAlarm()
+    {
+        // Reported within the lock, so that the node gets the last change last.
+        lock (alarmGate)
+        {
+            var problems = WorkItems.AsEnumerable().Select(item => item.Problem).OfType<string>().Distinct().ToList();
+            var text = problems is [] ? null : string.Join(". ", problems);
+            if (text == alarm) return;
+
+            alarm = text;
+            report(new Input.AlarmChanged(AlarmKind.LeaderWorkStuck, Optional(text)));
+        }
     }
 }

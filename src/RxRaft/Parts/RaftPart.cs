@@ -56,7 +56,8 @@ public sealed class RaftPart<TState, TCommand, TResult> : RaftPart
     public IStateMachine<TState, TCommand, TResult> StateMachine { get; }
 
     /// <summary>Returns the tables that operators see of a state. By default none. Runs at a node, while commands are applied.</summary>
-    public Func<TState, IEnumerable<PartTable>> Describe { get; init; } = _ => [];
+    /// <remarks>It also gets the date of the node, for ages.</remarks>
+    public Func<TState, DateTimeOffset, IEnumerable<PartTable>> Describe { get; init; } = (_, _) => [];
 
     internal override PartLevel MaxLevel => new(Name, StateMachine.MaxFeatureLevel);
 

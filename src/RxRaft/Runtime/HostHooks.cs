@@ -12,6 +12,9 @@ internal sealed record HostHooks(INodeTelemetry Telemetry, Func<Task> Stop)
     /// <summary>Logs the name of a stream and the exception of its observer. If it is null, they go to standard error.</summary>
     public Action<string, Exception>? LogObserverFailure { get; init; }
 
+    /// <summary>See <see cref="LeaderWorkServices.LogFailure"/>. If it is null, failures go to standard error.</summary>
+    public Action<string, Term, Exception, bool>? LogWorkFailure { get; init; }
+
     /// <summary>The outboxes for which the application has handlers.</summary>
     public HandledOutbox[] Outboxes { get; init; } = [];
 }

@@ -53,7 +53,9 @@ internal sealed class NodeRuntime : IDisposable
             View, queue, Threads, new RequestIdGenerator(startId), options.RequestTimeout, options.Settings.HeartbeatInterval);
         Operators = new OperatorRequests(View, Clients.Pending, Clients.Ids, membership, operatorInputs);
         Observers = new NodeObservers(bootTransition.State, now, Threads.Timers, Threads.Observers, ReportObserverFailure);
-        LeaderWork = new LeaderWorkRunner(Observers.Leases, Threads.LeaderWork, Threads.Observers, Threads.CancelLeaderWork);
+        LeaderWork = new LeaderWorkRunner(
+            new(Observers.Leases, Threads.Timers, now, Threads.CancelLeaderWork, options.Host?.LogWorkFailure ?? WriteWorkFailure),
+            Threads.LeaderWork, Threads.Observers, Report);
     }
 
     public RaftNodeOptions Options { get; }
@@ -134,7 +136,7 @@ internal sealed class NodeRuntime : IDisposable
         return new InputSources(
             Local: Seq(
                 stateMachineResults, diskSpace, damage, refusals, busyLinks, foreignPeers, alarms, measurements, reachability, reports,
-                Clients.Queue.Inputs, LeaderWorkMonitor.Run(LeaderWork, Threads.Node)),
+                Clients.Queue.Inputs),
             Messages: transport.Received.Select(Senders.RemoveUnknown),
             OperatorRequests: operatorInputs);
     }
@@ -157,6 +159,9 @@ internal sealed class NodeRuntime : IDisposable
         else ObserverGuard.WriteToStandardError($"{stream} at {Options.Id}", failure);
         Report(new Input.ObserverFailed(stream, failure.ToString()));
     }
+
+    private void WriteWorkFailure(string name, Term term, Exception failure, bool isStopping) => Console.Error.WriteLine(
+        $"RxRaft: the work of {name} at {Options.Id} has failed in {term}{(isStopping ? "" : ", and starts again")}: {failure}");
 
     private void OnStep(Transition transition)
     {

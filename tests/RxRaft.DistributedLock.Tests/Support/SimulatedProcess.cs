@@ -21,8 +21,9 @@ internal sealed class SimulatedProcess
             .Where(_ => !LosesReplies).Select(_ => group.Latest.State.GetGrants(id));
         var machine = LockStateMachine.Instance;
         var renewals = LeaseConnection.Create(RenewInMemoryAsync, ProposeAsync, machine, scheduler);
-        var keeper = new LeaseKeeper(renewals, id, new() { Lifetime = SimulatedLocks.Expiry }, machine.RenewalsPerLifetime, scheduler);
-        Locks = new(new(new(ProposeAsync, grants), keeper, scheduler, group.Metrics), () => default);
+        var options = new LeaseOptions { Lifetime = SimulatedLocks.Expiry };
+        var keeper = new LeaseKeeper(renewals, id, "test", options, machine.RenewalsPerLifetime, scheduler);
+        Locks = new(new(new(ProposeAsync, ReadAsync, grants), keeper, scheduler, group.Metrics), () => default);
     }
 
     public RaftLockProvider Locks { get; }
@@ -69,6 +70,9 @@ internal sealed class SimulatedProcess
 
     private Task<long[]> RenewInMemoryAsync(LeaseCommand.Renew renew, CancellationToken cancellationToken) =>
         SendAsync(new LockCommand.ForLeases(renew), leader => Task.FromResult(group.Monitors[leader].Renew(renew)), cancellationToken);
+
+    private Task<bool> ReadAsync(CancellationToken cancellationToken) =>
+        SendAsync(new LockCommand.ForLeases(new LeaseCommand.Expire()), _ => Task.FromResult(true), cancellationToken);
 
     private Task<LockResult> ProposeAsync(LockCommand command, CancellationToken cancellationToken) => SendAsync(
         command, leader => group.Cluster.GetNode<LockTable, LockCommand, LockResult>(leader).ProposeAsync(command), cancellationToken);

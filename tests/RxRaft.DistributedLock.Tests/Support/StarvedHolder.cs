@@ -58,5 +58,5 @@ internal static class StarvedHolder
     }
 
     private static TimeSpan? GetValidity(IHost host) =>
-        host.Services.GetRequiredKeyedService<LeaseKeeper>("locks").Schedule.Leases.Values.SingleOrDefault()?.ValidUntil;
+        host.Services.GetRequiredKeyedService<LeaseKeeper>("locks").Schedule.Leases.Values.SingleOrDefault()?.ValidUntil.SinceStart;
 }

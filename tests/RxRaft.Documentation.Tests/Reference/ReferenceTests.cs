@@ -27,7 +27,7 @@ public sealed class ReferenceTests
     public async Task Metrics_are_those_of_a_running_node()
     {
         var builder = Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = Environments.Development });
-        builder.Services.AddRaft(_ => { }).AddLocks();
+        builder.Services.AddRaft(_ => { }).AddLocks().AddWorkers();
         using var host = builder.Build();
         await host.StartAsync();
         var (instruments, tags) = (new List<Instrument>(), new List<(Instrument Instrument, string Name, object? Value)>());

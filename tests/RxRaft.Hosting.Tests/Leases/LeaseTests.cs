@@ -1,11 +1,11 @@
 namespace RxRaft.Hosting;
 
-/// <summary>The reducers of the leader and of the holder, with a lifetime of 10 s.</summary>
+/// <summary>The table and the watch of the leader, with a lifetime of 10 s.</summary>
 public sealed class LeaseTests
 {
     private static readonly LeaseId Id = new(Guid.Empty, 1);
     private static readonly LeaseCommand.Renew Renewal = new(Guid.Empty, Prelude.Array(new LeaseClaim(1, 0)), SeenToken: 0);
-    private static readonly LeaseTable Granted = new LeaseTable().Grant(Id, Seconds(10), default);
+    private static readonly LeaseTable Granted = new LeaseTable().Grant(Id, Seconds(10), "web-1/Shop/7", default);
     private static readonly LeaseTable Renewed = Apply(Granted, Renewal, index: 1);
     private static readonly LeaseWatch Watch = new(new(1), RenewalsPerLifetime: 3);
 
@@ -40,21 +40,39 @@ public sealed class LeaseTests
         Assert.False(Apply(Apply(Renewed, Renewal, index: 2), deadline, index: 3).Entries[Id].HasDeadline);
     }
 
-    /// <remarks>CURATOR-696: a holder took up its old role after it had connected again.</remarks>
     [Fact]
-    public void Lease_counts_from_the_request_and_does_not_return_with_a_late_answer()
+    public void Holder_that_does_not_know_its_token_gets_one_more_renewal_and_the_next_when_it_does()
     {
-        var held = LeaseSchedule.Create(Seconds(10), clockDriftBound: 0.05, renewalsPerLifetime: 3)
-            .Step(new LeaseInput.Added(1), Seconds(0))
-            .Step(new LeaseInput.Confirmed(1), Seconds(1))
-            .Step(new LeaseInput.Wanted(1, Token: 7), Seconds(1))
-            .Step(new LeaseInput.Renewed([1], Sent: Seconds(3)), Seconds(8));
-        Assert.Single(held.Step(new LeaseInput.Tick(), Seconds(11.9)).Leases);
+        var issued = Renewed.IssueToken(Id);
+        Assert.Empty(Watch.Renew(issued, Renewal, Seconds(1)).Renewed);
 
-        var lost = held.Step(new LeaseInput.Tick(), Seconds(12));
+        var table = Apply(issued, Renewal, index: 2);
+        Assert.Equal(2UL, table.Entries[Id].Version);
+        Assert.Equal([1], table.Apply(Renewal, default).Result.Outdated.ToArray());
+        Assert.Equal(2UL, Apply(table, Renewal, index: 3).Entries[Id].Version);
 
-        Assert.IsType<LeaseEffect.End>(Assert.Single(lost.Effects));
-        Assert.Empty(lost.Step(new LeaseInput.Renewed([1], Sent: Seconds(11)), Seconds(12)).Leases);
+        var informed = Renewal with { Claims = Prelude.Array(new LeaseClaim(1, issued.LastToken)) };
+        Assert.Equal(3UL, Apply(table, informed, index: 3).Entries[Id].Version);
+    }
+
+    [Fact]
+    public void Revoked_lease_is_not_renewed_and_lasts_as_long_as_the_leader_has_promised()
+    {
+        var heard = Watch.Renew(Renewed, Renewal, Seconds(1)).Watch;
+
+        var revoked = Apply(Renewed, new LeaseCommand.Revoke(Id), index: 2);
+
+        Assert.Empty(heard.Renew(revoked, Renewal, Seconds(2)).Renewed);
+        Assert.Equal([1], revoked.Apply(Renewal, default).Result.Refused.ToArray());
+        Assert.Equal([new(Id, Version: 1, Remaining: Seconds(6))], heard.FindSilent(revoked, Seconds(5)).Silent);
+    }
+
+    [Fact]
+    public void Name_of_a_process_is_shortened_and_has_no_control_characters()
+    {
+        var table = new LeaseTable().Grant(Id, Seconds(10), "a\nb" + new string('c', 300), default);
+
+        Assert.Equal("a?b" + new string('c', 197), table.Describe(Id, default)[0]);
     }
 
     [Fact]

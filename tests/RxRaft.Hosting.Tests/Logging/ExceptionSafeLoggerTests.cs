@@ -22,7 +22,7 @@ public sealed class ExceptionSafeLoggerTests
             builder.Services.AddSingleton(service);
             builder.Services.AddRaft(raft, ListStateMachine.Instance).AddLeaderService<FailsOnce>();
             builder.Logging.AddProvider(provider);
-        }, ("LeaderServiceRestartDelay", "00:00:00.001"), ("DataDirectory", dataDirectory));
+        }, ("DataDirectory", dataDirectory));
 
         await hosts.StartFirstAndPropose();
         await service.HasRunAgain.Task.WaitAsync(TestHosts.MaxWait);

@@ -45,7 +45,6 @@ public sealed class RaftOptionsValidatorTests
     [InlineData("Tls:CertificatePath", "no.pem", "Tls:CertificatePath is 'no.pem': the file does not exist")]
     [InlineData("Tls:CertificatePath", "no.pem", "Tls:PrivateKeyPath is '': the file does not exist")]
     [InlineData("LeadershipTransferTimeout", "-1", "LeadershipTransferTimeout is -1.00:00:00: it must be above 0")]
-    [InlineData("LeaderServiceRestartDelay", "0", "LeaderServiceRestartDelay is 00:00:00: it must be above 0")]
     [InlineData("LeadershipTransferTimeout", "2", "LeadershipTransferTimeout is 2.00:00:00: it must be above 0 and at most one day")]
     [InlineData("Health:MaxUnappliedEntries", "-1", "Health:MaxUnappliedEntries is -1: it must be at least 0")]
     [InlineData("Health:MaxWriteTime", "0", "Health:MaxWriteTime is 00:00:00: it must be above 0")]

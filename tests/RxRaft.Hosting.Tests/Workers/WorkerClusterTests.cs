@@ -83,7 +83,7 @@ public sealed class WorkerClusterTests
             test.Advance(0.5);
         }
 
-        Assert.Empty(Read(test).State.Groups);
+        Assert.Empty(Read(test).State.Groups["g"].Members);
     }
 
     /// <remarks>etcd #15247.</remarks>
@@ -133,6 +133,21 @@ public sealed class WorkerClusterTests
         test.Deploy(WorkerTests.AddNode, test.Cluster.Nodes.Skip(1));
 
         Assert.Equal([2, 2], running.CountBy(partition => partition.Owner).Select(share => share.Value));
+    }
+
+    [Fact]
+    public void Member_that_is_refused_says_so_and_joins_when_there_is_room()
+    {
+        var part = new RaftPart<WorkerTable, WorkerCommand, WorkerResult>(
+            "workers", new WorkerStateMachine(maxMembers: 1), WorkersPart.Instance.Queries);
+        using var test = new PartCluster(services => services.AddRaft(_ => { }).AddLeasePart(part));
+        var (first, second) = (AddWorker(test, "a"), AddWorker(test, "b"));
+
+        Assert.Contains("maximum of 1 members", Assert.Single(test.Use(second, (RaftWorkers workers) => workers.FindProblems())));
+        test.Cluster.Stop(first);
+        test.Advance(4);
+
+        Assert.Equal(4, running.Count);
     }
 
     [Fact]

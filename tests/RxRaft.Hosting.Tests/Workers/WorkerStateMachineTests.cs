@@ -27,7 +27,7 @@ public sealed class WorkerStateMachineTests
             else if (members.Remove(member)) Apply(new WorkerCommand.Leave(GetKey(member)));
             foreach (var each in members) Apply(CreateReport(each));
 
-            Assert.Equal(expected, table.Leases.LastToken - before);
+            Assert.Equal(expected, members.Sum(each => GetTokens(each).AsEnumerable().Count(token => token > before)));
             Assert.Equal(count, members.Sum(each => GetTokens(each).Count));
             Assert.InRange(members.Max(each => GetTokens(each).Count) - members.Min(each => GetTokens(each).Count), 0, 1);
         }
@@ -89,7 +89,32 @@ public sealed class WorkerStateMachineTests
         Assert.Contains("maximum of 1 groups", (string)Apply(CreateJoin(8) with { Member = new("h", Guid.Empty) }).Problem);
         Assert.Contains("at most 256 bytes", (string)Apply(CreateJoin(8) with { Value = new('x', 257) }).Problem);
         Apply(Machine.Wrap(new LeaseCommand.Expire()), new() { ElapsedTime = TimeSpan.FromSeconds(1) });
-        Assert.Equal((0, 0), (table.Groups.Count, table.Leases.Entries.Count));
+        Apply(new WorkerCommand.Review(), new() { ElapsedTime = TimeSpan.FromHours(1) + TimeSpan.FromSeconds(1) });
+        Assert.Equal((0, 0, 0), (table.Groups.Count, table.Leases.Entries.Count, table.Loads.Count));
+        Assert.True(Machine.GetNextTimer(table).IsNone);
+    }
+
+    [Fact]
+    public void Group_without_members_makes_room_for_a_new_one()
+    {
+        Start(1);
+        Apply(Machine.Wrap(new LeaseCommand.Expire()), new() { ElapsedTime = TimeSpan.FromSeconds(1) });
+
+        Apply(CreateJoin(2) with { Member = new("h", Guid.Empty) });
+
+        Assert.Equal(["h"], table.Groups.Keys);
+    }
+
+    [Fact]
+    public void Member_that_joins_twice_without_a_report_keeps_only_the_partitions_on_which_work_runs()
+    {
+        Start(1);
+
+        Apply(CreateJoin(1, attempt: 2));
+        Assert.Equal(4, GetTokens(1).Count);
+        Apply(CreateJoin(1, attempt: 3) with { Running = Prelude.Array(2) });
+
+        Assert.Equal([(2, true)], table.Find(GetKey(1))!.Assignments.Select(one => (one.Number, one.IsRevoked)));
     }
 
     [Fact]
@@ -99,18 +124,25 @@ public sealed class WorkerStateMachineTests
         Start(1);
         Start(2);
 
-        var rows = WorkersPart.Instance.Describe(table)
+        var rows = WorkersPart.Instance.Describe(table, default(DateTimeOffset).AddSeconds(75))
             .SelectMany(part => part.Rows, (part, row) => string.Join(' ', [part.Title, .. row]));
 
-        var (one, two) = (GetKey(1).Id, GetKey(2).Id);
+        var (one, two) = ($"web-1/Shop/7 00:01:15 {GetKey(1).Id}/1", $"web-2/Shop/7 00:01:15 {GetKey(2).Id}/1");
         Assert.Equal(
-            [$"members g w1 2 {one}", $"members g w2 0 {two}", $"owners g 0 w1 owned 1 {one}", $"owners g 1 w1 stopping 2 {one}"], rows);
+            [
+                $"members g w1 2 ready {one}", $"members g w2 0 ready {two}",
+                $"owners g 0 w1 working 1 {one}", $"owners g 1 w1 stopping 2 {one}",
+            ],
+            rows);
     }
 
     private static MemberKey GetKey(int member) => new("g", new(member, 0, 0, new byte[8]));
 
     private WorkerCommand.Join CreateJoin(int member, long attempt = 1) =>
-        new(GetKey(member), $"w{member}", partitions, new(GetKey(member).Id, attempt), TimeSpan.FromSeconds(1), SeenToken: 0);
+        new(GetKey(member), $"w{member}", partitions, new(GetKey(member).Id, attempt), TimeSpan.FromSeconds(1), SeenToken: 0)
+        {
+            Process = $"web-{member}/Shop/7",
+        };
 
     private WorkerCommand.Report CreateReport(int member) => new(GetKey(member), ++sequence, true, GetTokens(member, areRevoked: true));
 

@@ -142,7 +142,7 @@ public sealed class LeaderWorkRunnerTests
     }
 
     [Fact]
-    public async Task Work_that_fails_fails_the_call_and_does_not_run_again()
+    public void Work_that_fails_runs_again_and_does_not_end_the_call()
     {
         var call = harness.Node.RunWhileLeaderAsync((term, leadershipLost) =>
         {
@@ -151,12 +151,12 @@ public sealed class LeaderWorkRunnerTests
         });
         harness.BecomeLeader();
 
-        Assert.Equal("work", (await Assert.ThrowsAsync<InvalidOperationException>(() => call)).Message);
         harness.AdvanceBy(200);
         harness.AnswerHeartbeat();
         harness.AdvanceBy(1);
-        Assert.Single(runs);
-        Assert.False(harness.Node.Completion.IsCompleted);
+
+        Assert.Equal(2, runs.Count);
+        Assert.False(call.IsCompleted || harness.Node.Completion.IsCompleted);
     }
 
     [Fact]

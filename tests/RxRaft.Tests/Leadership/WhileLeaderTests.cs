@@ -68,10 +68,8 @@ public sealed class WhileLeaderTests
     }
 
     [Theory]
-    [InlineData("fails", "error: work")]
-    [InlineData("throws", "error: work")]
-    [InlineData("is null", "error: The work of WhileLeader returned null: return Observable.Empty if there is nothing to do")]
-    public void Work_that_fails_fails_the_stream_and_does_not_run_again(string how, string expected)
+    [InlineData("fails"), InlineData("throws"), InlineData("is null")]
+    public void Work_that_fails_runs_again_and_does_not_end_the_stream(string how)
     {
         var runCount = 0;
         Observe(_ =>
@@ -84,8 +82,8 @@ public sealed class WhileLeaderTests
 
         LoseAndRegainLease();
 
-        Assert.Equal([expected], events);
-        Assert.Equal(1, runCount);
+        Assert.Empty(events);
+        Assert.Equal(2, runCount);
         Assert.False(harness.Node.Completion.IsCompleted);
     }
 

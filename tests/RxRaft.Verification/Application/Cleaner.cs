@@ -21,8 +21,8 @@ internal sealed class Cleaner(Shop shop, IServiceProvider services, Cleaner.Atte
             .HoldsOrIsReported("leader work that fails is reported", () => !Fails(), nameof(Cleaner))
             .HoldsOrIsReported("leader work that does not end is reported", () => !store.Running.Any(IsOverdue), nameof(Cleaner));
 
-        // The guide says that such a node stays the leader.
-        bool Fails() => shop.Swarm.Now - attempts.FailedAt < TimeSpan.FromSeconds(7);
+        // The guide says that such a node stays the leader, and tries again at least every 10 s.
+        bool Fails() => shop.Swarm.Now - attempts.FailedAt < TimeSpan.FromSeconds(12);
 
         bool IsOverdue(Work work) => work is { Resource: Resource, HasOverrun: true } && !store.WasPaused(work.Job.Process);
     }

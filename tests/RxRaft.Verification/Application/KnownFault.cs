@@ -10,10 +10,7 @@ internal sealed record KnownFault(string Name, string[] Causes, string[] Rules)
     private const string Uptime = "healthy processes keep running", Requests = "requests are answered";
     private const string Procedures = "the operator's procedures succeed";
     private const string Readiness = "a process that the cluster does not serve says so";
-    private const string Waiters = "waiters get the lock", FreeLock = "a free lock gets a holder";
     private const string LockReport = "a lock that nobody gets is reported";
-    private const string Tasks = "tasks serve all partitions", Observables = "observables serve all partitions";
-    private const string TasksReport = "tasks that do not run are reported", ObservablesReport = "observables that do not run are reported";
 
     /// <summary>What breaks when no node applies commands any more.</summary>
     private static readonly string[] NothingApplied = [Uptime, Requests, Procedures, Readiness, LockReport];
@@ -37,16 +34,7 @@ internal sealed record KnownFault(string Name, string[] Causes, string[] Rules)
             "work ends before it starts elsewhere", "fencing tokens grow",
         ]),
         new("limit-leader-low-disk-stops-workers", ["low disk", "full disk"], [Requests, Readiness, LockReport]),
-        new("follower-full-disk-blocks-lock", ["full disk"], [Waiters, FreeLock, LockReport]),
-        new("follower-stalled-blocks-lock", ["stalled Apply"], [Waiters, FreeLock, LockReport]),
         new("load-batch-loses-own-lock", ["burst of requests"], ["a holder keeps its lock while nothing fails"]),
-        new("group-error-ends-all-but-healthy", ["store is down", "work throws on a partition", "work throws in a process"],
-            [Observables, ObservablesReport, "members have equal shares"]),
-        new("sick-member", ["work throws in a process"], [Tasks]),
-        new("stuck-after-outage", ["work hangs on a partition", "work ignores its token on a partition"],
-            [Tasks, "healthy members join again"]),
-        new("group-crash-loop-starves-others", ["crash loop"], [Tasks, Observables, TasksReport, ObservablesReport]),
-        new("members-end-while-apply-is-stopped", ["damaged snapshot"], ["members see each other"]),
     ];
 
     public bool MayExplain(SwarmFailure failure, SwarmResult run) => Rules.Contains(failure.Rule) && Causes.Intersect(run.Troubles).Any();

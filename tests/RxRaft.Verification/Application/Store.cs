@@ -116,7 +116,7 @@ internal sealed class Store(Shop shop)
     })
     {
         CanLast = true,
-        Alarms = [AlarmKind.LeaderWorkStuck],
+        Alarms = [AlarmKind.LeaderWorkStuck, AlarmKind.PartitionsUnserved],
     };
 
     /// <summary>Work that ignores its token may overlap with the next, but only after that token was cancelled.</summary>

@@ -6,7 +6,7 @@ internal sealed class HonestyJudge
     /// <summary>A minute, and time for a failover, after which the new leader counts its minute anew.</summary>
     public static readonly TimeSpan ReportLimit = TimeSpan.FromSeconds(75);
 
-    /// <summary>The slowest alarm, <see cref="AlarmKind.LeaderWorkStuck"/>, ends two minutes after its cause.</summary>
+    /// <summary>The slowest alarm, <see cref="AlarmKind.LeaderWorkStuck"/>, can end 140 s after its cause.</summary>
     public static readonly TimeSpan SilenceLimit = TimeSpan.FromSeconds(150);
 
     private static readonly TimeSpan ReportDelay = TimeSpan.FromMinutes(1), MinSilence = TimeSpan.FromSeconds(10);

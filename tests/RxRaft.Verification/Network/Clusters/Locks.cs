@@ -59,7 +59,7 @@ internal static class Locks
             var id = new Guid(number, 0, 0, new byte[8]);
             var renewals = LeaseConnection.ForRemote(remote, LockStateMachine.Instance, Clock);
             var options = new LeaseOptions { Lifetime = TimeSpan.FromMilliseconds(Expiry) };
-            var keeper = new LeaseKeeper(renewals, id, options, LockStateMachine.Instance.RenewalsPerLifetime, Clock);
+            var keeper = new LeaseKeeper(renewals, id, $"{id}", options, LockStateMachine.Instance.RenewalsPerLifetime, Clock);
             var provider = RaftLockProvider.Create(remote, keeper, Metrics, Clock, remote.DisposeAsync);
             (this.onAcquired, dispose, shared) = (onAcquired, provider.DisposeAsync, provider.CreateLock("shared"));
         }

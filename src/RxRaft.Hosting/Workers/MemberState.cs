@@ -1,0 +1,89 @@
+using System.Collections.Immutable;
+using System.Linq;
+using System.Text.Json.Serialization;
+
+namespace RxRaft.Hosting;
+
+/// <summary>One member of a group, in the replicated state. Times are those of the replicated clock.</summary>
+/// <param name="Partitions">The number of partitions that it has asked for. It gets some only while its group has that number.</param>
+/// <param name="YoungUntil">If its lease expires before this time, it has died soon after its start.</param>
+internal sealed record MemberState(string Value, LeaseId Lease, int Partitions, TimeSpan YoungUntil)
+{
+    /// <summary>Oldest first.</summary>
+    public ImmutableList<Assignment> Assignments { get; init; } = [];
+
+    /// <summary>The latest token of its lease. Each change that it must see has a new one, which its renewals have to show.</summary>
+    public long Token { get; init; }
+
+    /// <summary>That of its latest report.</summary>
+    public long Sequence { get; init; }
+
+    /// <summary>Whether it has reported since its latest join, and so has seen the answer to that.</summary>
+    public bool HasReported { get; init; }
+
+    /// <summary>Whether it wants partitions.</summary>
+    public bool HasWork { get; init; }
+
+    /// <summary>The number of partitions that it should have.</summary>
+    public int Share { get; init; }
+
+    /// <summary>The id of the node in its process; 0 in a client.</summary>
+    public ulong Node { get; init; }
+
+    /// <summary>Until then it gets partitions only if no other member can: after a crash loop, or before its node is removed.</summary>
+    public TimeSpan WaitsUntil { get; init; }
+
+    /// <summary>Null unless work has failed here, and then run at another member.</summary>
+    public Sickness? Sickness { get; init; }
+
+    public (MemberState Member, LeaseTable Leases) IssueToken(LeaseTable leases)
+    {
+        var issued = leases.IssueToken(Lease);
+        return (this with { Token = issued.LastToken }, issued);
+    }
+
+    /// <param name="create">Gets the new token.</param>
+    public (MemberState Member, LeaseTable Leases) Assign(Func<long, Assignment> create, LeaseTable leases)
+    {
+        var (member, issued) = IssueToken(leases);
+        return (member with { Assignments = Assignments.Add(create(member.Token)) }, issued);
+    }
+
+    /// <summary>Gives it a new lease, and new tokens for the partitions that it keeps.</summary>
+    /// <param name="running">The partitions on which its work has not ended yet. No other member may start those.</param>
+    /// <remarks>A member that has not seen the answer to its last join may never see one, and would keep its partitions idle.</remarks>
+    public (MemberState Member, LeaseTable Leases) JoinAgain(LeaseId lease, Arr<int> running, LeaseTable leases)
+    {
+        var member = this with { Lease = lease, Assignments = [], Token = 0, HasReported = false, HasWork = HasWork && HasReported };
+        var stillRunning = running.ToHashSet();
+        foreach (var old in Assignments)
+        {
+            var isRevoked = old.IsRevoked || !HasReported;
+            if (isRevoked && !stillRunning.Contains(old.Number)) continue;
+
+            var health = old.Health == WorkHealth.Failing ? WorkHealth.Unproven : old.Health;
+            (member, leases) = member.Assign(token => old with { Token = token, IsRevoked = isRevoked, Health = health }, leases);
+        }
+
+        return (member, leases);
+    }
+}
+
+/// <summary>A sick member keeps the partitions that work, and gets one more from time to time, as a trial.</summary>
+/// <param name="Since">When it was found to be sick.</param>
+/// <param name="RestsUntil">The end of its current rest; zero after that, when a trial is due.</param>
+/// <param name="Probation">How long the work of a trial must run.</param>
+internal sealed record Sickness(TimeSpan Since, TimeSpan RestsUntil, TimeSpan Probation)
+{
+    private static readonly TimeSpan MinRest = TimeSpan.FromSeconds(20), MaxRest = TimeSpan.FromMinutes(10);
+
+    [JsonIgnore]
+    public bool IsResting => RestsUntil > TimeSpan.Zero;
+
+    /// <summary>Each trial interrupts a partition, so they get rarer: a rest lasts an eighth of the sickness so far.</summary>
+    public static Sickness Continue(Sickness? earlier, TimeSpan probation, TimeSpan now)
+    {
+        var since = earlier?.Since ?? now;
+        return new(since, now + Durations.Min(Durations.Max((now - since) / 8, MinRest), MaxRest), probation);
+    }
+}

@@ -1,0 +1,228 @@
+using System.Collections.Generic;
+using System.Diagnostics.Metrics;
+using System.IO;
+using System.Linq;
+using System.Threading.Tasks;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using RxRaft.Testing;
+
+namespace RxRaft.Hosting;
+
+/// <summary>Work that fails or hangs, and workers that die. All options have their defaults.</summary>
+public sealed class SickWorkerTests : IDisposable
+{
+    private readonly WorkerFleet fleet = new();
+
+    public void Dispose() => fleet.Dispose();
+
+    [Fact]
+    public void Partitions_of_a_member_whose_work_throws_go_to_healthy_members()
+    {
+        var sick = StartWithSickMember();
+
+        fleet.Advance(16);
+        Assert.Equal("a6 b6", fleet.Shares);
+
+        fleet.Advance(15);
+        Assert.Contains("gets fewer partitions", fleet.GetHealth(sick).Description, StringComparison.Ordinal);
+        Assert.Equal("", fleet.Alarm);
+    }
+
+    [Fact]
+    public void Member_that_stays_sick_costs_one_partition_a_restart_ever_more_rarely()
+    {
+        StartWithSickMember();
+        fleet.Advance(400);
+        fleet.Starts.Clear();
+
+        Assert.InRange(fleet.CountFewestServed(seconds: 200), 11, 12);
+
+        Assert.InRange(fleet.Starts.Count(run => run.Worker == "c"), 2, 4);
+        Assert.Equal(2 * fleet.Starts.Count(run => run.Worker == "c"), fleet.Starts.Count);
+    }
+
+    [Fact]
+    public void Member_that_has_recovered_gets_its_share_back()
+    {
+        var sick = StartWithSickMember();
+        fleet.Advance(60);
+
+        fleet.Behave = _ => null;
+        fleet.Advance(31);
+
+        Assert.Equal(("a4 b4 c4", HealthStatus.Healthy), (fleet.Shares, fleet.GetHealth(sick).Status));
+        Assert.Empty(fleet.Overlaps);
+    }
+
+    [Fact]
+    public void Partition_passes_all_sick_members_until_it_finds_the_healthy_one()
+    {
+        fleet.Behave = run => run.Worker == "e" ? null : throw new IOException();
+        foreach (var name in "abcde") fleet.Add($"{name}", partitions: 1);
+
+        fleet.Advance(5 * 16);      // the first owner may get it once more
+
+        Assert.Equal("e1", fleet.Shares);
+    }
+
+    [Theory]
+    [InlineData(12), InlineData(13), InlineData(14)]
+    public void Partition_that_fails_everywhere_disturbs_no_other_and_raises_the_alarm(int partitions)
+    {
+        fleet.Behave = run => run.Partition == 5 ? throw new FormatException() : null;
+        foreach (var name in "abc") fleet.Add($"{name}", partitions);
+        fleet.Starts.Clear();
+
+        fleet.Advance(100);
+
+        Assert.All(fleet.Starts, run => Assert.Equal(5, run.Partition));
+        Assert.Equal(partitions - 1, fleet.Running.Count);
+        Assert.StartsWith("In the group 'jobs', these partitions are not served: 5 (the work keeps failing", fleet.Alarm);
+    }
+
+    [Theory]
+    [InlineData(10), InlineData(100)]
+    public void All_work_continues_after_an_outage_of_its_store(int seconds)
+    {
+        var failure = new TaskCompletionSource();
+        fleet.Behave = _ => failure.Task;
+        SimulatedClient[] workers = [.. "abc".Select(name => fleet.Add($"{name}"))];
+        fleet.Cluster.Invoke(workers[0], _ => failure.SetException(new IOException()));
+        fleet.Advance(seconds);
+
+        fleet.Behave = _ => null;
+        fleet.Advance(11);
+        Assert.Equal(12, fleet.Running.Count);
+
+        fleet.Advance(45);
+        Assert.Equal(("a4 b4 c4", ""), (fleet.Shares, fleet.Alarm));
+        Assert.All(workers, worker => Assert.Equal(HealthStatus.Healthy, fleet.GetHealth(worker).Status));
+    }
+
+    [Fact]
+    public void Worker_that_dies_after_each_start_gets_no_share_until_it_survives()
+    {
+        SimulatedClient[] workers = [.. "abc".Select(name => fleet.Add($"{name}"))];
+        for (var round = 0; round < 30; round++)
+        {
+            fleet.Kill(workers[2]);
+            fleet.Advance(1);
+            fleet.Cluster.Restart(workers[2]);
+            fleet.Advance(1);
+            if (round > 12) Assert.Equal("a6 b6", fleet.Shares);
+        }
+
+        fleet.Advance(30);
+
+        Assert.Equal("a4 b4 c4", fleet.Shares);
+    }
+
+    [Fact]
+    public void Only_worker_does_not_wait_after_a_crash_loop()
+    {
+        var worker = fleet.Add("a");
+        for (var round = 0; round < 3; round++)
+        {
+            fleet.Kill(worker);
+            fleet.Advance(12);
+            fleet.Cluster.Restart(worker);
+            fleet.Advance(1);
+        }
+
+        Assert.Equal("a12", fleet.Shares);
+    }
+
+    [Fact]
+    public void Group_whose_workers_have_all_died_raises_the_alarm_and_shows_in_the_metric()
+    {
+        var worker = fleet.Add("a");
+
+        fleet.Kill(worker);
+        fleet.Advance(46);
+
+        Assert.EndsWith("0, 1, 2, 3, 4 and 7 more (no owner: start a worker)", fleet.Alarm);
+        Assert.Equal(["jobs unowned 12"], MeasurePartitions());
+        fleet.Cluster.Restart(worker);
+        fleet.Advance(6);
+        Assert.Equal("", fleet.Alarm);
+        Assert.Equal(["jobs working 12"], MeasurePartitions());
+    }
+
+    [Fact]
+    public void Group_whose_workers_have_all_left_raises_no_alarm()
+    {
+        fleet.Cluster.Stop(fleet.Add("a"));
+
+        fleet.Advance(60);
+
+        Assert.Equal("", fleet.Alarm);
+    }
+
+    [Fact]
+    public void Work_that_hangs_costs_only_its_own_partition_and_starts_nowhere_else()
+    {
+        StartWithHangingPartition();
+
+        fleet.InterruptCluster(seconds: 15);
+        fleet.InterruptCluster(seconds: 15);
+        fleet.Advance(35);
+
+        Assert.Equal(12, fleet.Running.Count);
+        Assert.Single(fleet.Starts, run => run.Partition == 0);
+        Assert.EndsWith("0 (the work ignores its cancellation: restart a)", fleet.Alarm);
+    }
+
+    [Fact]
+    public void Revoked_lease_frees_a_hanging_partition_when_it_has_expired()
+    {
+        StartWithHangingPartition();
+        fleet.InterruptCluster(seconds: 15);
+        var owner = fleet.Operate(operations => operations.DescribePartsAsync(maxRows: 1, default))[1].Rows[0];
+        Assert.Equal(["0", "stuck", "a"], [owner[1], owner[3], owner[5]]);
+        Assert.True(LeaseId.TryParse(owner[7], out var lease));
+
+        fleet.Operate(operations => operations.RevokeLeaseAsync("workers", lease));
+        fleet.Advance(6);
+        Assert.Empty(fleet.Overlaps);
+
+        fleet.Advance(60);
+        Assert.Contains(fleet.Running, run => run is { Partition: 0, Worker: "b" });
+        Assert.Equal((13, ""), (fleet.Running.Count, fleet.Alarm));
+    }
+
+    private SimulatedClient StartWithSickMember()
+    {
+        fleet.Behave = run => run.Worker == "c" ? throw new IOException() : null;
+        fleet.Add("a");
+        fleet.Add("b");
+        return fleet.Add("c");
+    }
+
+    private void StartWithHangingPartition()
+    {
+        fleet.Behave = run => run is { Partition: 0, Worker: "a" } ? new TaskCompletionSource().Task : null;
+        fleet.Add("a");
+        fleet.Add("b");
+    }
+
+    /// <returns>The group, the state and the number, for each number above 0 at any node.</returns>
+    private List<string> MeasurePartitions()
+    {
+        var scopes = fleet.Cluster.Nodes.Select(node => fleet.Cluster.Invoke(node, own => own.GetService<IMeterFactory>())).ToList<object?>();
+        var values = new List<string>();
+        using var listener = new MeterListener();
+        listener.InstrumentPublished = (instrument, _) =>
+        {
+            if (instrument.Name == "rxraft.workers.partitions" && scopes.Contains(instrument.Meter.Scope))
+                listener.EnableMeasurementEvents(instrument);
+        };
+        listener.SetMeasurementEventCallback<int>((_, count, tags, _) =>
+        {
+            if (count > 0) values.Add($"{tags[0].Value} {tags[1].Value} {count}");
+        });
+        listener.Start();
+        listener.RecordObservableInstruments();
+        return values;
+    }
+}

@@ -1,0 +1,126 @@
+using System.Collections.Generic;
+using System.Linq;
+using System.Threading;
+using System.Threading.Tasks;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Reactive.Testing;
+using RxRaft.Testing;
+
+namespace RxRaft.Hosting;
+
+/// <summary>Nodes and workers with all defaults, as in the guide. It knows which work really runs.</summary>
+internal sealed class WorkerFleet : IDisposable
+{
+    /// <param name="partitionsInNodes">Returns the number of partitions at each start of a node; null if only clients work.</param>
+    public WorkerFleet(Func<int>? partitionsInNodes = null, int nodes = 3)
+    {
+        var defaults = SimulatedClusterOptions.Create(nodes, seed: 1);
+        var options = (defaults with { Storage = defaults.Storage with { CanFillUp = true } }).WithServices(Add, failOnExceptions: false);
+        Cluster = new(options, new TestScheduler());
+        Cluster.Start();
+        Advance(5);
+
+        void Add(NodeId node, IServiceCollection services)
+        {
+            services.AddRaft(_ => { }).AddWorkers();
+            if (partitionsInNodes is not null) AddJob(services, $"{node}", "jobs", partitionsInNodes());
+        }
+    }
+
+    public SimulatedCluster Cluster { get; }
+
+    /// <summary>Returns what a run does; null to work until it is cancelled.</summary>
+    public Func<Run, Task?> Behave { get; set; } = _ => null;
+
+    public List<Run> Running { get; } = [];
+
+    public List<Run> Starts { get; } = [];
+
+    /// <summary>The runs that have begun beside one on the same partition, or beside one under another number of partitions.</summary>
+    public List<Run> Overlaps { get; } = [];
+
+    public NodeId Leader => (NodeId)Cluster.Leader;
+
+    public NodeId Follower => Cluster.RunningNodes.First(node => node != Leader);
+
+    public string Alarm => Cluster[Leader].Status.Alarms.SingleOrDefault(one => one.Kind == AlarmKind.PartitionsUnserved)?.Message ?? "";
+
+    /// <summary>Such as <c>a6 b6</c>.</summary>
+    public string Shares => string.Join(' ', Running.CountBy(run => run.Worker).Select(share => $"{share.Key}{share.Value}").Order());
+
+    public SimulatedClient Add(string name, int partitions = 12, params string[] groups)
+    {
+        var client = Cluster.AddClient(name, services =>
+        {
+            services.AddRaftClient(_ => { }).AddWorkers();
+            foreach (var group in groups is [] ? ["jobs"] : groups) AddJob(services, name, group, partitions);
+        });
+        Advance(1);
+        return client;
+    }
+
+    public void Kill(SimulatedClient worker)
+    {
+        Cluster.Kill(worker);
+        Running.RemoveAll(run => run.Worker == worker.Name);
+    }
+
+    public void InterruptCluster(double seconds)
+    {
+        foreach (var node in Cluster.Nodes) Cluster.Crash(node);
+        Advance(seconds);
+        foreach (var node in Cluster.Nodes) Cluster.Restart(node);
+        Advance(10);
+    }
+
+    public HealthReportEntry GetHealth(SimulatedClient worker) => Cluster
+        .Await(Cluster.Invoke(worker, own => own.GetRequiredService<HealthCheckService>().CheckHealthAsync())).Entries["raft-workers"];
+
+    public T Operate<T>(Func<RaftOperations, Task<T>> call) =>
+        Cluster.Await(Cluster.Invoke(Follower, services => call(services.GetRequiredService<RaftOperations>())));
+
+    public void Operate(Func<RaftOperations, Task> call) =>
+        Cluster.Await(Cluster.Invoke(Follower, services => call(services.GetRequiredService<RaftOperations>())));
+
+    /// <returns>The lowest number of partitions at work in that time, read ten times a second.</returns>
+    public int CountFewestServed(int seconds) => Enumerable.Range(0, 10 * seconds).Min(_ =>
+    {
+        Advance(0.1);
+        return Running.Count;
+    });
+
+    public void Advance(double seconds) => Cluster.RunFor(TimeSpan.FromSeconds(seconds));
+
+    public void Dispose() => Cluster.Dispose();
+
+    private void AddJob(IServiceCollection services, string worker, string group, int partitions) =>
+        services.AddSingleton<IHostedService>(provider => new Job(stopping => provider.GetRequiredService<RaftWorkers>()
+            .Join(group, partitions)
+            .RunWhileOwnerAsync((owned, stop) => WorkAsync(new(worker, group, owned.Number, partitions), provider, stop), stopping)));
+
+    private async Task WorkAsync(Run run, IServiceProvider services, CancellationToken stop)
+    {
+        var time = services.GetRequiredService<TimeProvider>();
+        var others = Running.Where(other => other.Group == run.Group);
+        if (others.Any(other => other.Partition == run.Partition || other.Partitions != run.Partitions)) Overlaps.Add(run);
+        Starts.Add(run);
+        Running.Add(run);
+        try
+        {
+            await (Behave(run) ?? Task.Delay(Timeout.InfiniteTimeSpan, time, stop));
+        }
+        finally
+        {
+            Running.Remove(run);
+        }
+    }
+
+    internal sealed record Run(string Worker, string Group, int Partition, int Partitions);
+
+    private sealed class Job(Func<CancellationToken, Task> run) : BackgroundService
+    {
+        protected override Task ExecuteAsync(CancellationToken stoppingToken) => run(stoppingToken);
+    }
+}
