@@ -72,6 +72,9 @@ internal sealed class NodeLink : IDisposable
         var members = status.Members
             .Where(member => options.FindProblem(member.Value) is null)
             .Select(member => new MemberAddress(new(member.Key), member.Value));
-        return new(node, status.Term, status.Leader, status.IsReady, members.ToArray().AsSeq());
+        return new(node, status.Term, status.Leader, status.IsReady, members.ToArray().AsSeq())
+        {
+            Problem = Handshake.SanitizeForLog(status.Problem),
+        };
     }
 }

@@ -33,7 +33,8 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
 
         // The subscription ends with the node. Connections use only that of the main state machine.
         StatusChanges = node.Runtime.Observers.States
-            .DistinctUntilChanged(state => (state.CurrentTerm, GetLeader(state), IsReady(state), state.Log.ConfigurationIndex))
+            .DistinctUntilChanged(state =>
+                (state.CurrentTerm, GetLeader(state), IsReady(state), DelayCauses.FindObstacle(state), state.Log.ConfigurationIndex))
             .Select(_ => Unit.Default)
             .DeliverLatestOn(options.Network.Workers)
             .Publish()
@@ -66,6 +67,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
     {
         var state = node.State;
         var status = new Status { Term = state.CurrentTerm.Value, Leader = GetLeader(state), IsReady = IsReady(state) };
+        status.Problem = DelayCauses.FindObstacle(state) ?? "";
         foreach (var (id, address) in getAddresses())
             if (state.Configuration.MemberSet.Contains(id)) status.Members[id.Value] = address;
         return new() { Status = status, ElapsedTime = node.ElapsedTime.Ticks };

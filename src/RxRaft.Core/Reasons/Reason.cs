@@ -227,14 +227,11 @@ public abstract record Reason
     /// <summary>The leader appended a configuration. It is in force from now on (§4.1).</summary>
     public sealed record ConfigurationAppended(ClusterConfiguration Configuration, LogIndex Index) : Reason;
 
-    /// <summary>The leader starts a transfer, because its state machine hangs, has stopped, or is far slower than the target's.</summary>
+    /// <summary>The leader starts a transfer, because its state machine or its disk keeps it from serving as the target could.</summary>
     /// <param name="Leader">This node.</param>
-    /// <param name="LastApplied">Inclusive: the last index that it has applied.</param>
     /// <param name="Target">The voter that is to become leader.</param>
-    /// <param name="TargetApplied">Inclusive: the last index that the target has applied.</param>
-    /// <param name="Problem">What is wrong with the state machine, in English: <c>is far slower</c>, for example.</param>
-    public sealed record StateMachineBehind(NodeId Leader, LogIndex LastApplied, NodeId Target, LogIndex TargetApplied, string Problem)
-        : Reason;
+    /// <param name="Problem">What is wrong with the leader, in English: <c>it is short of disk space</c>, for example.</param>
+    public sealed record LeaderImpaired(NodeId Leader, NodeId Target, string Problem) : Reason;
 
     /// <summary>A leader transfers its leadership to a voter with a higher <see cref="ProtocolSettings.LeaderPriority"/>.</summary>
     /// <param name="Leader">This node.</param>

@@ -76,8 +76,7 @@ internal static class ReasonText
         Reason.MembershipChangeEnded r => $"Membership change {(r.Succeeded ? "completed" : "failed")}: {r.TargetConfiguration}",
         Reason.MembershipChangeRolledBack r => $"Membership change rolled back: {TextFormat.Nodes(r.Missing)} did not store it",
         Reason.ConfigurationAppended r => $"Configuration appended at {r.Index}: {r.Configuration}",
-        Reason.StateMachineBehind r => $"{r.Leader} transfers leadership to {r.Target}, because its own state machine {r.Problem}: "
-            + $"it has applied {r.LastApplied}, and {r.Target} {r.TargetApplied}",
+        Reason.LeaderImpaired r => $"{r.Leader} transfers leadership to {r.Target}, because {r.Problem}",
         Reason.PreferredLeaderFound r => TextFormat.Invariant(
             $"{r.Leader} transfers leadership to {r.Target}, because it has priority {r.Priority}, and {r.Target} has {r.TargetPriority}"),
         Reason.ObserverFailed r => $"An observer of {r.Observable} threw an exception and was unsubscribed: {r.Exception}",

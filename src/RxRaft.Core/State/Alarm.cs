@@ -59,7 +59,7 @@ public enum AlarmKind
     StateMachineStalled = 7,
 
     /// <summary>Free disk space is below the reserve, see <see cref="DiskSpace"/>. Ends when there is enough again.</summary>
-    /// <remarks>Free some space or enlarge the disk. If only the leader is short of space, run <c>rxraft transfer</c>.</remarks>
+    /// <remarks>Free some space or enlarge the disk. A leader hands over by itself, if another voter has space.</remarks>
     LowDiskSpace = 10,
 
     /// <summary>The leader's snapshot did not fit on the disk. The node stays behind until it does.</summary>

@@ -19,10 +19,10 @@ public abstract record Effect
     /// Whether the effect says nothing about the node's log or vote. It may then start before earlier writes are durable, unless one of
     /// them changes the term, the <see cref="NodeMetadata.Info"/> or the <see cref="NodeMetadata.PromisedTimeout"/>.
     /// </summary>
-    /// <remarks>So leases, reads and the comparison of clocks do not time out behind a slow disk.</remarks>
+    /// <remarks>So leases, reads, transfers and the comparison of clocks do not time out behind a slow disk.</remarks>
     public bool DependsOnlyOnTerm => this is Send
     {
-        Message: RaftMessage.AppendEntriesReply { Result: AppendResult.Received }
+        Message: RaftMessage.AppendEntriesReply { Result: AppendResult.Received } or RaftMessage.TimeoutNow
             or RaftMessage.ReadIndex or RaftMessage.ReadIndexReply or RaftMessage.ReadClock or RaftMessage.ReadClockReply,
     };
 

@@ -4,13 +4,15 @@ using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using RxRaft.Client;
+using RxRaft.Links;
 
 namespace RxRaft.Hosting;
 
 /// <summary>The connections of one call of <c>AddRaftClient</c>.</summary>
 internal sealed record RegisteredClient(RequestSender Sender);
 
-/// <summary>Checks the readiness of a process without a node: each of its remote clients must know a leader.</summary>
+/// <summary>Checks the readiness of a process without a node: each of its remote clients must reach a node that serves.</summary>
+/// <remarks>It is degraded while that node says that commands fail or wait.</remarks>
 internal sealed class ClientHealthCheck(IEnumerable<RegisteredClient> clients) : IHealthCheck
 {
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
@@ -22,7 +24,14 @@ internal sealed class ClientHealthCheck(IEnumerable<RegisteredClient> clients) :
             : new(results.Min(result => result.Status), string.Join("; ", results.Select(result => result.Description))));
     }
 
-    private static HealthCheckResult Check(RequestSender sender, HealthStatus failureStatus) => sender.Route is { Leader: > 0 } route
-        ? HealthCheckResult.Healthy($"{sender.Options.Cluster}: {new Leadership(new NodeId(route.Leader), new(route.Term))}")
-        : new(failureStatus, $"{sender.Options.Cluster}: no leader is known: {sender.DescribeDelay()}");
+    private static HealthCheckResult Check(RequestSender sender, HealthStatus failureStatus)
+    {
+        var cluster = sender.Options.Cluster;
+        if (sender.Pool.Closed.IsCancellationRequested || sender.Pool.State.Best.Case is not OpenLink { Status: { Leader: > 0 } node })
+            return new(failureStatus, $"{cluster}: no leader is known: {sender.DescribeDelay()}");
+
+        return !node.IsReady ? new(failureStatus, $"{cluster}: all connected nodes are stopping, or have stopped applying")
+            : node.Problem != "" ? HealthCheckResult.Degraded($"{cluster}: at {node.Node}, {node.Problem}")
+            : HealthCheckResult.Healthy($"{cluster}: {new Leadership(new NodeId(node.Leader), new(node.Term))}");
+    }
 }

@@ -52,7 +52,7 @@ internal sealed class NodeHistory(IScheduler scheduler) : IDisposable
         for (var i = 0; i < transition.Reasons.Count; i++)
             if (transition.Reasons[i] is Reason.Started or Reason.LeaderTimedOut or Reason.LeaderRefusedConnection
                 or Reason.CampaignUndecided or Reason.ElectionStarted or Reason.ElectionWon or Reason.LeaderRecognised or Reason.SteppedDown
-                or Reason.StateMachineBehind or Reason.PreferredLeaderFound
+                or Reason.LeaderImpaired or Reason.PreferredLeaderFound
                 or Reason.TransferStarted or Reason.TransferAborted or Reason.TransferAccepted)
                 AddEvent(transition.State, transition.Reasons[i]);
     }

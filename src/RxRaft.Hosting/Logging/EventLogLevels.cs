@@ -27,7 +27,7 @@ internal static class EventLogLevels
 
         Reason.MembershipChangeRolledBack or Reason.CatchUpAbandoned => LogLevel.Warning,
 
-        Reason.StateMachineBehind => LogLevel.Warning,
+        Reason.LeaderImpaired => LogLevel.Warning,
         Reason.PreferredLeaderFound => LogLevel.Information,
         Reason.ObserverFailed => LogLevel.Debug,        // it was logged as a warning when it happened
 

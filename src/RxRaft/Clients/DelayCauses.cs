@@ -10,6 +10,18 @@ internal static class DelayCauses
         (state.LeaderId.Case is NodeId leader ? DescribeWithLeader(state, leader) : DescribeWithoutLeader(state, timeWithoutLeader))
             .Cons(state.Alarms.Map(alarm => alarm.DescribeForClients()) + DescribePendingParts(state)));
 
+    /// <summary>Says why commands fail or wait although the node has a leader; null if it knows no cause that lasts.</summary>
+    /// <remarks>The texts are constants, because this runs for each state.</remarks>
+    public static string? FindObstacle(NodeState state)
+    {
+        var shortage = state.Role is Role.Leader leader ? SpaceShortage.GetAnnounced(state, leader) : state.Space.LeaderShortage;
+        return shortage == Shortage.Disk ? "commands are rejected, because nodes are short of disk space"
+            : shortage == Shortage.FullLog ? "commands are rejected, because logs are full"
+            : state.StateMachine.Stall.IsSome ? "requests wait, because its state machine is stalled"
+            : state.HasAlarm(AlarmKind.WritesStalled) ? "commands wait, because writes to disk have stalled"
+            : null;
+    }
+
     /// <summary>Whether the configuration contains the node, and, if it is a voter there, the disk that it has now.</summary>
     public static bool IsAcceptedMember(NodeState state) =>
         state.Configuration.IsVoter(state.Self) ? state.IsVoter : state.Configuration.MemberSet.Contains(state.Self);

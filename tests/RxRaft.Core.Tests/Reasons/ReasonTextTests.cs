@@ -112,8 +112,8 @@ public class ReasonTextTests
             "S1 transfers leadership to S2, because it has priority 1, and S2 has 5"
         },
         {
-            new StateMachineBehind(S1, new(7), S2, new(9), "is far slower"),
-            "S1 transfers leadership to S2, because its own state machine is far slower: it has applied #7, and S2 #9"
+            new LeaderImpaired(S1, S2, "it is short of disk space"),
+            "S1 transfers leadership to S2, because it is short of disk space"
         },
         { new ObserverFailed("Role", "failure"), "An observer of Role threw an exception and was unsubscribed: failure" },
         { new TransferStarted(S1, S2), "Leadership transfer from S1 to S2 started" },

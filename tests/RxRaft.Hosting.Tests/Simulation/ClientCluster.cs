@@ -14,7 +14,12 @@ internal sealed class ClientCluster : IDisposable
 
     public ClientCluster(bool servesClients = true)
     {
-        var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1) with { NewMembers = [Spare], MaxClockDrift = 0.04 };
+        var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1) with
+        {
+            NewMembers = [Spare],
+            MaxClockDrift = 0.04,
+            Storage = StorageFaults.None with { CanFillUp = true },
+        };
         Cluster = new(options.WithServices(Register), new TestScheduler());
         Transcript.Describe(Cluster).Subscribe(Lines.Add);
         Cluster.Start();

@@ -11,10 +11,13 @@ internal sealed record MemberAddress(NodeId Node, string Address);
 /// <param name="Members">Those whose addresses the client may use.</param>
 internal sealed record ServerStatus(NodeId Node, ulong Term, ulong Leader, bool IsReady, Seq<MemberAddress> Members)
 {
+    /// <summary>Why commands fail or wait there although it <see cref="CanServe"/>; empty if it knows no cause.</summary>
+    public string Problem { get; init; } = "";
+
     public bool CanServe => IsReady && Leader != 0;
 
     /// <summary>Orders nodes from the worst to the best. A leader that is cut off loses against a follower in a later term.</summary>
-    public (bool, bool, ulong, bool) Rank => (IsReady, Leader != 0, Term, Leader == Node.Value);
+    public (bool, bool, ulong, bool, bool) Rank => (IsReady, Leader != 0, Term, Leader == Node.Value, Problem == "");
 }
 
 /// <summary>Why a client connects to an address.</summary>

@@ -63,9 +63,14 @@ internal static class EarlyElection
         Allows(state, request) && WantsToLead(state) && request.LastLog == state.LastLog && state.Self.Value < candidate.Value;
 
     /// <summary>Decides between two early pre-candidates, after this node has answered the other one.</summary>
-    /// <remarks>The preferred one asks again, because its first request may have arrived before the other had lost the leader.</remarks>
+    /// <remarks>
+    /// The preferred one asks again, because its first request may have arrived before the other had lost the leader. A node that has
+    /// yielded begins now, if its log is longer.
+    /// </remarks>
     public static Transition ResolveRivalry(NodeState state, NodeId rival, PreVote request, bool granted) =>
-        state.Role is not PreCandidate preCandidate || !Allows(state, request) ? state.ToTransition()
+        !Allows(state, request) ? state.ToTransition()
+        : state.Role is Follower && !granted && MayLead(state) && LeaderFitness.YieldsInElections(state) ? StartPreVote(state)
+        : state.Role is not PreCandidate preCandidate ? state.ToTransition()
         : granted ? (state with { Role = new Follower(None) }).ToTransition()
         : state.Send(rival, CreateRequest(state, preCandidate));
 
@@ -96,7 +101,9 @@ internal static class EarlyElection
     private static bool HasLostLeaderBefore(NodeState state, Term electionTerm) =>
         state.Failover.LostLeader.IsSome && electionTerm == state.LastLeaderTerm.Next;
 
-    private static bool WantsToLead(NodeState state) => state.CanCampaign && !state.IsShuttingDown;
+    private static bool MayLead(NodeState state) => state.CanCampaign && !state.IsShuttingDown;
+
+    private static bool WantsToLead(NodeState state) => MayLead(state) && !LeaderFitness.YieldsInElections(state);
 
     // Not the lost leader: it would never agree while it leads.
     private static Seq<NodeId> GetMissingVoters(NodeState state, PreCandidate preCandidate) =>

@@ -23,7 +23,7 @@ internal static class LeaderDrain
         state.Role is Leader { Requests: var requests }
         && (requests.Transfer.IsSome || requests.Change.Exists(change => change.DrainDeadline.IsSome));
 
-    /// <summary>Whether there is work to wait for. A leader that cannot apply commands could not finish it.</summary>
+    /// <summary>Whether there is work to wait for. A leader that cannot serve could not finish it.</summary>
     public static bool IsNeeded(NodeState state, Leader leader) =>
-        leader.Requests.DrainTimeout > TimeSpan.Zero && !StateMachineStalls.IsBlocked(state);
+        leader.Requests.DrainTimeout > TimeSpan.Zero && !LeaderFitness.CannotServe(state);
 }

@@ -81,17 +81,14 @@ internal static class LeaderPreference
 
     /// <summary>Whether a voter is available, and has answered and caught up since the previous heartbeat.</summary>
     private static bool CanTakeOver(NodeState state, Leader leader, NodeId node) =>
-        state.Configuration.IsVoter(node) && !state.Availability.Unavailable.Exists(voter => voter.Node == node)
+        state.Configuration.IsVoter(node) && Availability.IsAvailable(state, node)
         && leader.Health[node].LastAnswer == state.Now && leader.Health[node].GoalTime == state.Now
         && !LeadershipTransfer.HasTriedRecently(state, leader, node);
 
     private static bool HasProvedItself(NodeState state, Leader leader, NodeId node)
     {
-        // A saturated leader transfers to a voter with a low load, see StateMachineStalls. That must not be undone.
-        var isSlower = leader.Followers[node].Applied.Load == StateMachineLoad.Saturated
-            && state.StateMachine.Load != StateMachineLoad.Saturated;
         var delay = state.Settings.PreferredLeaderDelay * (1 << CountFailures(state, node));
-        return !isSlower && state.Now - leader.Health[node].HealthySince >= delay;
+        return !LeaderFitness.WouldHandBack(state, leader, node) && state.Now - leader.Health[node].HealthySince >= delay;
     }
 
     private static Transition OnTransferFailed(NodeState state, Leader leader, NodeId target)

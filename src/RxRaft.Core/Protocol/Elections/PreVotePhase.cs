@@ -21,7 +21,8 @@ internal static class PreVotePhase
         Require(state.Role is not Leader);
 
         var waiting = EarlyElection.ForgetLostLeader(state).ResetElectionDeadline();
-        var leavesLeadershipToOthers = state.IsShuttingDown && !state.IsQuorumAlone;
+        var skipsFirstTimeout = state.LeaderId.IsSome && LeaderFitness.YieldsInElections(state);
+        var leavesLeadershipToOthers = skipsFirstTimeout || (state.IsShuttingDown && !state.IsQuorumAlone);
         if (!state.CanCampaign || leavesLeadershipToOthers) return (waiting with { Role = new Follower(None) }).ToTransition();
 
         var round = state.Round.Next;

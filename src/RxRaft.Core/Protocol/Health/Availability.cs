@@ -31,6 +31,9 @@ internal static class Availability
     /// <summary>Records the assessment that a follower has received.</summary>
     public static NodeState RecordAppend(NodeState state, AppendEntries request) => Record(state, request.UnavailableVoters);
 
+    /// <summary>Whether the latest assessment has found no problem with a voter.</summary>
+    public static bool IsAvailable(NodeState state, NodeId voter) => !state.Availability.Unavailable.Exists(other => other.Node == voter);
+
     /// <summary>Returns the problem that the node's own state shows; null if there is none.</summary>
     public static VoterProblem? FindOwnProblem(NodeState state) =>
         state.IsShuttingDown ? VoterProblem.Stopping

@@ -10,6 +10,9 @@ namespace RxRaft.Protocol;
 /// </remarks>
 internal static class SlowStorage
 {
+    /// <summary>An fsync on a busy disk may take a second, whatever the election timeout is.</summary>
+    private static readonly TimeSpan MinStall = TimeSpan.FromSeconds(2);
+
     /// <summary>Records a measurement. The reply to the latest round may already wait, so it gets its receipt now.</summary>
     public static Transition OnMeasured(NodeState state, StorageStatus status) => SendReceipt(state with { Storage = status });
 
@@ -33,7 +36,7 @@ internal static class SlowStorage
     public static Transition OnReceipt(NodeState state, Leader leader, NodeId follower, Round round, TimeSpan writeTime) =>
         round > leader.GetContactRound(follower)
             ? LeaderLifecycle.ConfirmLeadership(
-                state, leader with { Receipts = leader.Receipts.AddOrUpdate(follower, (round, writeTime)) })
+                state, leader with { Receipts = leader.Receipts.AddOrUpdate(follower, (round, writeTime, state.Now)) })
             : state.ToTransition();
 
     /// <summary>Returns the <see cref="NodeState.WriteRoundTimeout"/> of a leader for a follower, whose disk may be slower.</summary>
@@ -50,4 +53,26 @@ internal static class SlowStorage
     /// <summary>The same for the slowest of all followers.</summary>
     public static TimeSpan GetWriteRoundTimeout(NodeState state) => state.Configuration.MemberSet.Fold(
         state.WriteRoundTimeout, (longest, member) => Durations.Max(longest, GetWriteRoundTimeout(state, member)));
+
+    /// <summary>Whether the running write takes so long that the answers and snapshots behind it would hold up a cluster.</summary>
+    public static bool IsStalled(NodeState state) =>
+        state.Storage.SlowWriteStart != MonotonicTime.Never && state.Now - state.Storage.SlowWriteStart >= GetStallTime(state);
+
+    /// <summary>Whether the writes of a follower are far from a stall.</summary>
+    /// <remarks>A stall of all disks ends first at some node. That must not make this node a better leader.</remarks>
+    public static bool IsFast(NodeState state, Leader leader, NodeId follower) =>
+        FindRecentWriteTime(state, leader, follower).ForAll(usual => usual > TimeSpan.Zero && IsShort(state, usual));
+
+    /// <summary>Whether the usual write of a follower is a stall, and that of its leader is far from one.</summary>
+    public static bool IsFarSlower(NodeState state, Leader leader, NodeId follower) =>
+        IsShort(state, state.Storage.WriteTime)
+        && FindRecentWriteTime(state, leader, follower).Exists(usual => usual >= GetStallTime(state));
+
+    private static TimeSpan GetStallTime(NodeState state) => Durations.Max(MinStall, state.Settings.MaxElectionTimeout);
+
+    private static bool IsShort(NodeState state, TimeSpan writeTime) => 4 * writeTime <= GetStallTime(state);
+
+    /// <returns>Zero if only single writes were slow. None if no write was.</returns>
+    private static Option<TimeSpan> FindRecentWriteTime(NodeState state, Leader leader, NodeId follower) =>
+        leader.Receipts.Find(follower).Filter(receipt => state.Now - receipt.At < GetStallTime(state)).Map(receipt => receipt.WriteTime);
 }

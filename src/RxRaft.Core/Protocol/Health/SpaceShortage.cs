@@ -45,13 +45,19 @@ internal static class SpaceShortage
     /// <summary>Whether <see cref="GetForLeader"/> has a cause.</summary>
     public static bool RejectsCommands(NodeState state, Leader leader) => GetForLeader(state, leader) != Shortage.None;
 
+    /// <summary>Returns the shortage for which commands fail. None at a leader that hands over, because the next one takes them.</summary>
+    public static Shortage GetAnnounced(NodeState state, Leader leader) =>
+        state.Space.IsShort && LeaderFitness.ExpectsSuccessor(state, leader) ? Shortage.None : GetForLeader(state, leader);
+
     /// <summary>Creates the outcome of a command at a leader that rejects commands.</summary>
     /// <remarks>A forwarded command is not certainly rejected: the network may deliver a copy while there is space.</remarks>
     public static RequestOutcome CreateOutcome(NodeState state, Leader leader, bool isForwarded)
     {
         if (isForwarded) return new RequestOutcome.Unknown();
 
-        var shortage = GetForLeader(state, leader);
+        var shortage = GetAnnounced(state, leader);
+        if (shortage == Shortage.None) return new RequestOutcome.NotLeader(None);
+
         var nodes = GetShortVoters(state, leader, shortage).Union(GetOwn(state) == shortage ? NodeSet.Of(state.Self) : []);
         return CreateRejection(shortage, TextFormat.Nodes(nodes));
     }

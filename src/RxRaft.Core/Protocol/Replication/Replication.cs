@@ -89,7 +89,8 @@ internal static class Replication
             .Then(SendPendingEntries);
         if (reply.AwaitedSnapshotIndex > LogIndex.Zero)
             transition = transition.Then(SnapshotRepair.OnSnapshotAwaited, from, reply.AwaitedSnapshotIndex);
-        return StateMachineStalls.HasProblem(state) ? transition.Then(StateMachineStalls.TransferIfAhead, from, reply) : transition;
+        var isImpaired = LeaderFitness.GetImpairment(state) != Impairment.None;
+        return isImpaired ? transition.Then(LeaderFitness.TransferIfFitter, from, reply) : transition;
 
         Transition Ignore(IgnoreCause cause) => state.WithReason(new Reason.MessageIgnored(from, reply, cause));
     }
@@ -240,7 +241,7 @@ internal static class Replication
             LogIndex.Min(state.CommitIndex, prevLog.Index + entries.Count))
         {
             Sender = state.Identity.Info,
-            Shortage = state.Role is Leader leader ? SpaceShortage.GetForLeader(state, leader) : Shortage.None,
+            Shortage = state.Role is Leader leader ? SpaceShortage.GetAnnounced(state, leader) : Shortage.None,
             UnavailableVoters = state.Availability.Unavailable,
         };
 }

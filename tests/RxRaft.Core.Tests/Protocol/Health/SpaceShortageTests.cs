@@ -25,14 +25,14 @@ public class SpaceShortageTests
     [Fact]
     public void Leader_below_the_reserve_rejects_commands_until_there_is_space_again()
     {
-        SetSpace(DiskSpace.Low, leader);
+        SetSpace(DiskSpace.Low, S1, S2, S3);
         cluster.ProposeCommands(1);
         Assert.Equal(AlarmKind.LowDiskSpace, Assert.Single(cluster[leader].Alarms).Kind);
 
-        SetSpace(DiskSpace.Sufficient, leader);
+        SetSpace(DiskSpace.Sufficient, S1, S2, S3);
         cluster.ProposeCommands(1);
 
-        AssertOneRejection($"{leader};");
+        AssertOneRejection("S1 S2 S3;");
         Assert.Equal("c", cluster.GetReplicatedState(leader).State);
         Assert.Empty(cluster[leader].Alarms);
     }
@@ -40,7 +40,7 @@ public class SpaceShortageTests
     [Fact]
     public void Follower_rejects_commands_itself_while_its_leader_does()
     {
-        SetSpace(DiskSpace.Low, leader);
+        SetSpace(DiskSpace.Low, S1, S2, S3);
 
         cluster.Process(followers[0], new Input.Propose(Seq1(ClientScenario.CreateProposal(1))));
 

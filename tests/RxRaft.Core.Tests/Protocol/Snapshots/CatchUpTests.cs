@@ -168,6 +168,8 @@ public class CatchUpTests
         var scenario = new TransferScenario(NoTrailingEntries) { LinkBytesPerSecond = 2 * Megabyte };
         scenario.RunFor(seconds: 15);
 
+        scenario.Process(S2, new Input.DiskSpaceChanged(DiskSpace.Low));        // or the leader would hand over
+        scenario.RunFor(seconds: 1);
         scenario.Process(S1, new Input.DiskSpaceChanged(DiskSpace.Low));
         scenario.RunFor(seconds: 1);
 

@@ -38,7 +38,7 @@ public sealed class StalledStateMachineTests : IDisposable
 
     private Seq<NodeId> Followers => toSeq(Cluster.Nodes).Filter(node => node != leader);
 
-    private IEnumerable<Reason.StateMachineBehind> Transfers => reasons.OfType<Reason.StateMachineBehind>();
+    private IEnumerable<Reason.LeaderImpaired> Transfers => reasons.OfType<Reason.LeaderImpaired>();
 
     public void Dispose() => store.Dispose();
 
@@ -92,7 +92,7 @@ public sealed class StalledStateMachineTests : IDisposable
         Assert.NotEqual(failing, store.Leader);
         store.RunForMilliseconds(5_000);
 
-        Assert.Equal("has stopped applying", Assert.Single(Transfers).Problem);
+        Assert.Equal("its state machine has stopped applying", Assert.Single(Transfers).Problem);
         Assert.Equal(AlarmKind.ApplyStopped, Assert.Single(reasons.OfType<Reason.AlarmRaised>()).Alarm.Kind);
     }
 
@@ -132,7 +132,7 @@ public sealed class StalledStateMachineTests : IDisposable
         RunClients(clients, seconds: 3);
 
         Assert.NotEqual(leader, store.Leader);
-        Assert.Equal("is far slower", Assert.Single(Transfers).Problem);
+        Assert.Equal("its state machine is far slower", Assert.Single(Transfers).Problem);
         if (milliseconds < 1_000) Assert.Equal(StateMachineLoad.Saturated, Cluster.GetState(leader).StateMachine.Load);
     }
 

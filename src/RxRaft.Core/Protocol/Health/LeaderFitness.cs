@@ -1,0 +1,100 @@
+using static RxRaft.Protocol.RaftMessage;
+using static RxRaft.Protocol.Role;
+
+namespace RxRaft.Protocol;
+
+/// <summary>What would keep a node from serving as the leader, although it sends heartbeats. The worst comes first.</summary>
+internal enum Impairment { None, ApplyStopped, FullLog, LowDiskSpace, StalledStateMachine, StalledDisk, SaturatedStateMachine }
+
+/// <summary>Moves the leadership from a node that cannot serve to a voter that can.</summary>
+/// <remarks>
+/// Such a leader still sends heartbeats, so no election would replace it. It decides when a follower replies, so the target is known to
+/// run, and to be without the leader's impairment. So trouble that all nodes share moves nothing. Safety depends on none of this: it only
+/// starts an ordinary transfer (§3.10), or delays a campaign.
+/// </remarks>
+internal static class LeaderFitness
+{
+    /// <summary>Returns the worst impairment of the node itself.</summary>
+    public static Impairment GetImpairment(NodeState state) =>
+        state.HasAlarm(AlarmKind.ApplyStopped) ? Impairment.ApplyStopped
+        : SpaceShortage.IsLogFull(state) ? Impairment.FullLog
+        : state.Space.IsShort ? Impairment.LowDiskSpace
+        : state.StateMachine.Stall.IsSome ? Impairment.StalledStateMachine
+        : SlowStorage.IsStalled(state) ? Impairment.StalledDisk
+        : state.StateMachine.IsSaturated ? Impairment.SaturatedStateMachine
+        : Impairment.None;
+
+    /// <summary>Whether the node could complete no command as the leader, or may stop doing so at any moment.</summary>
+    public static bool CannotServe(NodeState state) => GetImpairment(state) is not (Impairment.None or Impairment.SaturatedStateMachine);
+
+    /// <summary>Starts a transfer to the sender of a reply, if that voter would serve better.</summary>
+    public static Transition TransferIfFitter(NodeState state, NodeId follower, AppendEntriesReply reply)
+    {
+        if (state.Role is not Leader { Requests.Transfer.IsNone: true } leader) return state.ToTransition();
+        if (reply.Result is not AppendResult.Success || !MayTakeOver(state, leader, follower)) return state.ToTransition();
+
+        var impairment = GetImpairment(state);
+        if (!IsFitter(state, leader, impairment, follower, reply.Applied)) return state.ToTransition();
+
+        return state
+            .WithReason(new Reason.LeaderImpaired(state.Self, follower, Describe(state, impairment)))
+            .Then(LeadershipTransfer.StartAutomaticTransfer, follower);
+    }
+
+    /// <summary>Whether a leader is about to be replaced, as far as the last replies show.</summary>
+    public static bool ExpectsSuccessor(NodeState state, Leader leader) =>
+        leader.Requests.Transfer.IsSome
+        || leader.Followers.Keys.Exists(follower => MayTakeOver(state, leader, follower) && Availability.IsAvailable(state, follower));
+
+    /// <summary>Whether a transfer to this voter would be undone, because it would hand over to this leader.</summary>
+    public static bool WouldHandBack(NodeState state, Leader leader, NodeId follower) =>
+        (leader.Followers[follower].Applied.Load == StateMachineLoad.Saturated && state.StateMachine.Load != StateMachineLoad.Saturated)
+        || SlowStorage.IsFarSlower(state, leader, follower);
+
+    /// <summary>Whether a follower that loses its leader lets the others campaign first.</summary>
+    /// <remarks>It must still campaign after them, because it may have the longest log. If it wins, it hands over.</remarks>
+    public static bool YieldsInElections(NodeState state) =>
+        CannotServe(state) && !Availability.IsAvailable(state, state.Self)
+        && state.GetOtherVoters().Exists(voter => !state.Preference.LastLeader.Is(voter) && Availability.IsAvailable(state, voter));
+
+    private static bool MayTakeOver(NodeState state, Leader leader, NodeId follower) =>
+        state.Configuration.IsVoter(follower) && !LeadershipTransfer.HasTriedRecently(state, leader, follower)
+        && !leader.FollowersShortOfSpace.ContainsKey(follower) && leader.Followers[follower].Applied.Load != StateMachineLoad.Blocked;
+
+    private static bool IsFitter(NodeState state, Leader leader, Impairment impairment, NodeId node, ApplyProgress follower)
+    {
+        var isAhead = follower.LastApplied > state.LastApplied;
+
+        // A leader that is only slow keeps the leadership from a voter that would return it at once.
+        var wouldStay = LeaderPreference.GetPriority(state, node) > 0 && !SlowStorage.IsFarSlower(state, leader, node);
+        return impairment switch
+        {
+            Impairment.None => false,
+            Impairment.ApplyStopped => isAhead,
+            Impairment.FullLog or Impairment.LowDiskSpace => true,
+
+            // Nodes apply different batches, so their applied indexes differ even if the same command hangs on all of them.
+            Impairment.StalledStateMachine =>
+                follower.LastApplied >= LogIndex.Max(((StalledWork)state.StateMachine.Stall).Index, state.LastApplied),
+
+            // If the quorum needs this disk, another leader would wait for it, too.
+            Impairment.StalledDisk => wouldStay && state.CommitIndex > state.DurableIndex && SlowStorage.IsFast(state, leader, node),
+
+            // Indexes cannot show this: under full load, a follower that is only a little faster gets just as far ahead.
+            Impairment.SaturatedStateMachine => wouldStay && isAhead && follower.Load == StateMachineLoad.Low,
+            _ => throw Unreachable.Case(impairment),
+        };
+    }
+
+    private static string Describe(NodeState state, Impairment impairment) => impairment switch
+    {
+        Impairment.ApplyStopped => "its state machine has stopped applying",
+        Impairment.FullLog => "its log is full: its snapshots fail or take too long",
+        Impairment.LowDiskSpace => "it is short of disk space",
+        Impairment.StalledStateMachine => $"its state machine is stalled by {((StalledWork)state.StateMachine.Stall).Description}",
+        Impairment.StalledDisk =>
+            $"a write to its disk has not ended for {TextFormat.Milliseconds(state.Now - state.Storage.SlowWriteStart)}",
+        Impairment.SaturatedStateMachine => "its state machine is far slower",
+        Impairment.None or _ => throw Unreachable.Case(impairment),
+    };
+}

@@ -1,0 +1,130 @@
+using System.Collections.Generic;
+using System.Linq;
+using System.Reactive.Concurrency;
+using System.Reactive.Linq;
+using System.Threading.Tasks;
+
+namespace RxRaft.Tests;
+
+/// <summary>A node that stays sick does not lead. S1 is the preferred leader, and the timeouts are the default ones.</summary>
+public sealed class SickLeaderTests : IDisposable
+{
+    private static readonly NodeId S1 = new(1), S2 = new(2), S3 = new(3);
+
+    private readonly List<NodeId> winners = [];
+    private readonly SimulatedCluster cluster;
+
+    public SickLeaderTests()
+    {
+        var options = SimulatedClusterOptions.Create(3, seed: 1).WithStateMachine(TextStateMachine.Instance) with
+        {
+            Settings = ProtocolSettings.Default with { PreferredLeaderDelay = Seconds(3) },
+            CustomizeSettings = (node, settings) => settings with { LeaderPriority = node == S1 ? 2 : 1 },
+            Storage = StorageFaults.None with { CanFillUp = true },
+        };
+        cluster = new SimulatedCluster(options, new HistoricalScheduler()).Start();
+        Assert.True(cluster.RunUntil(_ => cluster.Leader.Is(S1), Seconds(20)));
+        ProposeFor(S2, seconds: 1);
+        cluster.Events.OfType<SimulationEvent.Stepped>()
+            .SelectMany(step => step.Transition.Reasons.OfType<Reason.ElectionWon>().Select(_ => step.Transition.State.Self))
+            .Subscribe(winners.Add);
+    }
+
+    public enum Sickness { LowDisk, FullDisk, StalledApply, HungDisk, SlowDisk }
+
+    public static TheoryData<Sickness> Sicknesses => [.. Enum.GetValues<Sickness>()];
+
+    public void Dispose() => cluster.Dispose();
+
+    [Theory, MemberData(nameof(Sicknesses))]
+    public void Leader_hands_over_within_3_s_and_no_command_fails(Sickness sickness)
+    {
+        Infect(S1, sickness);
+
+        var commands = ProposeFor(S2, seconds: 3);
+
+        Assert.NotEqual(S1, Assert.Single(winners));
+        cluster.RunFor(Seconds(1));
+        Assert.All(commands, command => Assert.True(command.IsCompletedSuccessfully));
+    }
+
+    [Theory, MemberData(nameof(Sicknesses))]
+    public void Preferred_node_does_not_get_the_leadership_back_while_it_is_sick(Sickness sickness)
+    {
+        Infect(S1, sickness);
+
+        ProposeFor(S2, seconds: 15);
+        cluster.RunFor(Seconds(30));        // an idle node has no slow write that would show
+
+        Assert.Single(winners);
+    }
+
+    [Fact]
+    public void Preferred_node_gets_the_leadership_back_when_it_has_recovered()
+    {
+        Infect(S1, Sickness.LowDisk);
+        cluster.RunFor(Seconds(5));
+
+        cluster.SetDiskSpace(S1, DiskSpace.Sufficient);
+        cluster.RunFor(Seconds(20));
+
+        Assert.Equal((2, S1), (winners.Count, winners[^1]));
+    }
+
+    [Theory]
+    [InlineData(Sickness.LowDisk)]
+    [InlineData(Sickness.StalledApply)]
+    [InlineData(Sickness.SlowDisk)]
+    public void Sickness_of_all_nodes_moves_no_leadership(Sickness sickness)
+    {
+        foreach (var node in cluster.Nodes) Infect(node, sickness);
+
+        ProposeFor(S2, seconds: 30);
+
+        Assert.Empty(winners);
+    }
+
+    [Theory]
+    [InlineData(Sickness.LowDisk)]
+    [InlineData(Sickness.StalledApply)]
+    public void Sick_follower_wins_no_election_that_a_healthy_one_can_win(Sickness sickness)
+    {
+        Infect(S1, sickness);
+        ProposeFor(S2, seconds: 4);
+
+        for (var i = 0; i < 5; i++)
+        {
+            var leader = cluster.Leader.Single();
+            cluster.RunFor(Seconds(3));
+            cluster.Crash(leader);
+            cluster.RunFor(Seconds(3));
+            cluster.Restart(leader);
+        }
+
+        Assert.Equal(6, winners.Count);
+        Assert.All(winners, winner => Assert.True(winner == S2 || winner == S3));
+    }
+
+    private static TimeSpan Seconds(double seconds) => TimeSpan.FromSeconds(seconds);
+
+    private void Infect(NodeId node, Sickness sickness)
+    {
+        switch (sickness)
+        {
+            case Sickness.LowDisk: cluster.SetDiskSpace(node, DiskSpace.Low); break;
+            case Sickness.FullDisk: cluster.SetDiskSpace(node, DiskSpace.Exhausted); break;
+            case Sickness.StalledApply: cluster.FreezeStateMachine(node, TimeSpan.FromDays(1)); break;
+            case Sickness.HungDisk: cluster.SlowDownStorage(node, TimeSpan.FromDays(1)); break;
+            case Sickness.SlowDisk: cluster.SlowDownStorage(node, Seconds(3)); break;
+            default: throw Unreachable.Case(sickness);
+        }
+    }
+
+    private List<Task> ProposeFor(NodeId node, double seconds)
+    {
+        var commands = new List<Task>();
+        for (var end = cluster.Now + Seconds(seconds); cluster.Now < end; cluster.RunFor(Seconds(0.25)))
+            commands.Add(cluster.GetNode<string, string, string?>(node).ProposeAsync("a"));
+        return commands;
+    }
+}
