@@ -1,9 +1,10 @@
+using System.Linq;
 using LanguageExt.ClassInstances;
 using Next = RxRaft.Decision<RxRaft.Links.Admission, RxRaft.Links.AdmissionEffect>;
 
 namespace RxRaft.Links;
 
-/// <summary>What happens to the <see cref="Admission"/>. Each connection has its own number.</summary>
+/// <summary>What happens to the <see cref="Admission"/>. A later connection has a higher number.</summary>
 internal abstract record AdmissionInput
 {
     private AdmissionInput() { }
@@ -45,32 +46,26 @@ internal sealed record Admission(int MaxHandshakes, int MaxWaiting, TimeSpan Tim
     private const string Evicted = "Closed to make room for a new connection";
 
     public MonotonicTime Deadline => MonotonicTime.Min(
-        Waiting.GetEarliest(entry => entry.HasBytes ? MonotonicTime.Never : entry.Since + Timeout),
+        Waiting.OldestSilent.Case is AcceptedConnection silent ? silent.Since + Timeout : MonotonicTime.Never,
         Running.IsEmpty ? MonotonicTime.Never : Running.Head.Since + (IsCrowded ? Timeout / 2 : Timeout));
 
-    /// <summary>Oldest first, as are the two others.</summary>
-    private Seq<Entry> Waiting { get; init; }
+    private WaitingConnections Waiting { get; init; } = new();
 
-    private Seq<Entry> Running { get; init; }
+    /// <summary>Oldest first.</summary>
+    private Seq<AcceptedConnection> Running { get; init; }
 
     /// <summary>Closed handshakes keep their places until they have left, because the check of a certificate may still run.</summary>
-    private Seq<Entry> Closing { get; init; }
-
-    private Seq<Entry> Ready => Waiting.Keep(entry => entry.HasBytes);
+    private Seq<AcceptedConnection> Closing { get; init; }
 
     /// <summary>Whether a connection waits for a place that is not about to become free.</summary>
-    private bool IsCrowded => Ready.Count > Closing.Count;
+    private bool IsCrowded => Waiting.ReadyCount > Closing.Count;
 
     public Next Step(AdmissionInput input, MonotonicTime now) => Apply(input, now).Then(state => state.FillPlace(now));
-
-    private static Map<OrdStringOrdinal, string, int> CountByHost(Seq<Entry> entries) =>
-        entries.Fold(Map<OrdStringOrdinal, string, int>(), (counts, entry) => counts.AddOrUpdate(entry.Host, count => count + 1, 1));
 
     private Next Apply(AdmissionInput input, MonotonicTime now) => input switch
     {
         AdmissionInput.Accepted(var id, var host) => (this with { Waiting = Waiting.Add(new(id, host, now)) }).LimitWaiting(),
-        AdmissionInput.BytesArrived(var id) =>
-            this with { Waiting = Waiting.Update(entry => entry.Id == id, entry => entry with { HasBytes = true }) },
+        AdmissionInput.BytesArrived(var id) => this with { Waiting = Waiting.MarkReady(id) },
         AdmissionInput.Left(var id) => Remove(id),
         AdmissionInput.Tick => TimeOutSilent(now).ThenEach(Running, (state, entry) => state.CheckHandshake(entry, now)),
         _ => throw Unreachable.Case(input),
@@ -81,27 +76,43 @@ internal sealed record Admission(int MaxHandshakes, int MaxWaiting, TimeSpan Tim
     {
         if (Waiting.Count <= MaxWaiting) return this;
 
-        var counts = CountByHost(Waiting);
-        var oldest = (Entry)Waiting.FindBest(entry => counts[entry.Host]);
+        var oldest = Waiting.OldestOfLargestHost;
         var reason = TextFormat.Invariant($"{Evicted}: {MaxWaiting} were waiting for their handshakes");
         return new(Remove(oldest.Id), new AdmissionEffect.Evict(oldest.Id, reason));
     }
 
-    /// <summary>Starts the newest connection of the hosts with the fewest handshakes. Under overload, the oldest have given up.</summary>
     private Next FillPlace(MonotonicTime now)
     {
-        if (Running.Count + Closing.Count >= MaxHandshakes || Ready is not { IsEmpty: false } ready) return this;
+        if (Running.Count + Closing.Count >= MaxHandshakes || Waiting.ReadyCount == 0) return this;
 
-        var counts = CountByHost(Running.ConcatStrict(Closing));
-        var next = (Entry)ready.FindBest(entry => (-counts.Find(entry.Host).IfNone(0), entry.Id));
+        var next = SelectNext();
         return new(Remove(next.Id) with { Running = Running.Add(next with { Since = now }) }, new AdmissionEffect.ShakeHands(next.Id));
     }
 
-    private Next TimeOutSilent(MonotonicTime now) => new Next(this).ThenEach(
-        Waiting.Keep(entry => !entry.HasBytes && now >= entry.Since + Timeout),
-        (state, entry) => new(state.Remove(entry.Id), new AdmissionEffect.TimeOut(entry.Id, $"Nothing arrived within {Timeout}")));
+    /// <summary>Returns the newest connection of the hosts with the fewest handshakes. Under overload, the oldest have given up.</summary>
+    private AcceptedConnection SelectNext()
+    {
+        var handshakes = Running.ConcatStrict(Closing).Fold(
+            Map<OrdStringOrdinal, string, int>(), (counts, entry) => counts.AddOrUpdate(entry.Host, count => count + 1, 1));
 
-    private Next CheckHandshake(Entry entry, MonotonicTime now)
+        // One of so many hosts has no handshake, so no older connection can win.
+        var candidates = Waiting.EnumerateNewestReady().Take(handshakes.Count + 1);
+        return candidates.MinBy(candidate => handshakes.Find(candidate.Host).IfNone(0))!;
+    }
+
+    private Next TimeOutSilent(MonotonicTime now)
+    {
+        var (waiting, timeouts) = (Waiting, Seq<AdmissionEffect>());
+        while (waiting.OldestSilent.Case is AcceptedConnection oldest && now >= oldest.Since + Timeout)
+        {
+            waiting = waiting.Remove(oldest.Id);
+            timeouts = timeouts.Add(new AdmissionEffect.TimeOut(oldest.Id, $"Nothing arrived within {Timeout}"));
+        }
+
+        return new(this with { Waiting = waiting }, timeouts);
+    }
+
+    private Next CheckHandshake(AcceptedConnection entry, MonotonicTime now)
     {
         if (now >= entry.Since + Timeout)
             return Close(entry, new AdmissionEffect.TimeOut(entry.Id, $"The handshake was not complete within {Timeout}"));
@@ -110,14 +121,13 @@ internal sealed record Admission(int MaxHandshakes, int MaxWaiting, TimeSpan Tim
         return this;
     }
 
-    private Next Close(Entry entry, AdmissionEffect effect) => new(Remove(entry.Id) with { Closing = Closing.Add(entry) }, effect);
+    private Next Close(AcceptedConnection entry, AdmissionEffect effect) =>
+        new(Remove(entry.Id) with { Closing = Closing.Add(entry) }, effect);
 
     private Admission Remove(long id) => this with
     {
-        Waiting = Waiting.Keep(entry => entry.Id != id),
+        Waiting = Waiting.Remove(id),
         Running = Running.Keep(entry => entry.Id != id),
         Closing = Closing.Keep(entry => entry.Id != id),
     };
-
-    private sealed record Entry(long Id, string Host, MonotonicTime Since, bool HasBytes = false);
 }

@@ -80,6 +80,29 @@ public sealed class AdmissionTests
         Assert.Equal([new ShakeHands(running.Length + next)], run.When(new Left(0)));
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(int.MaxValue)]
+    public void Cost_of_a_connection_hardly_grows_with_the_number_that_wait(int hosts)
+    {
+        var (few, many) = (MeasureBytes(waiting: 100), MeasureBytes(waiting: 3_200));
+
+        Assert.InRange(many, 1, 3 * few);
+
+        // Allocations, because they do not depend on the load of the machine.
+        long MeasureBytes(int waiting)
+        {
+            run = Start(places: 1, maxWaiting: waiting);
+            for (var id = 0; id < waiting; id++) run.Given(new Accepted(id, $"{id % hosts}"));
+            run.Given(new BytesArrived(0));
+
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            for (var id = waiting; id < waiting + 100; id++)
+                run.Given(new Accepted(id, $"{id % hosts}"), new BytesArrived(id), new Left(id - 1), new Tick());
+            return GC.GetAllocatedBytesForCurrentThread() - before;
+        }
+    }
+
     private static ReducerRun<Admission, AdmissionInput, AdmissionEffect> Start(int places, int maxWaiting = 10) =>
         new(new(places, maxWaiting, Ms(2_000)), new Tick());
 

@@ -34,9 +34,17 @@ internal abstract record RouteEffect
 
 /// <summary>Decides to which nodes a client connects, and which of them gets its requests (§6.2).</summary>
 /// <remarks>It keeps a connection to every member, so that a fail-over needs no handshake.</remarks>
-/// <param name="ProbeInterval">While the best node cannot serve, the client looks for a better one this often.</param>
+/// <param name="ProbeInterval">While the best node cannot serve, the client looks for a better one this often, at first.</param>
 internal sealed record ClientRoute(TimeSpan ProbeInterval) : IReducer<ClientRoute, RouteInput, RouteEffect>
 {
+    /// <summary>Then the interval doubles: all clients probe together, while the nodes need their processors for an election.</summary>
+    private const int QuickProbeRounds = 6;
+
+    private const int MaxProbeDoublings = 3;
+
+    /// <summary>For each address. More than one, because a load balancer may lead a probe to a dead node.</summary>
+    private const int MaxRunningProbes = 2;
+
     /// <summary>The link that gets the requests.</summary>
     public Option<OpenLink> Best { get; private init; }
 
@@ -66,6 +74,9 @@ internal sealed record ClientRoute(TimeSpan ProbeInterval) : IReducer<ClientRout
     private Seq<ClientLink> Links { get; init; }
 
     private long AddedLinks { get; init; }
+
+    /// <summary>Since the best node last could serve.</summary>
+    private int ProbeRounds { get; init; }
 
     public Next Step(RouteInput input, MonotonicTime now) => Apply(input, now)
         .Then(route => route.SelectBest())
@@ -110,16 +121,23 @@ internal sealed record ClientRoute(TimeSpan ProbeInterval) : IReducer<ClientRout
     };
 
     /// <summary>Opens a second connection to each address that may be a load balancer. The first one still serves stale reads.</summary>
-    private Next Probe(MonotonicTime now) =>
-        (this with { Deadline = now + ProbeInterval }).AddAll(Links.Filter(MayBeBalanced).Map(link => link.Address), LinkOrigin.Probe);
+    private Next Probe(MonotonicTime now)
+    {
+        var rounds = ProbeRounds + 1;
+        var interval = ProbeInterval * (1 << Math.Clamp(rounds - QuickProbeRounds + 1, 0, MaxProbeDoublings));
+        var addresses = Links.Filter(MayBeBalanced).Map(link => link.Address).Filter(address => CountProbes(address) < MaxRunningProbes);
+        return (this with { Deadline = now + interval, ProbeRounds = rounds }).AddAll(addresses, LinkOrigin.Probe);
+    }
+
+    private int CountProbes(string address) => Links.Filter(link => link.Origin == LinkOrigin.Probe && link.Address == address).Count;
 
     private Next Adopt(ClientLink probe) => Set(probe with { Origin = LinkOrigin.Configured })
         .Then(route => route.RemoveAll(link => link.Address == probe.Address && link.Id != probe.Id))
         .With(new RouteEffect.Report(probe.Address, None));
 
     private Next PlanProbes(MonotonicTime now) => Best.Exists(best => !best.Status.CanServe)
-        ? this with { Deadline = MonotonicTime.Min(Deadline, now + ProbeInterval) }
-        : (this with { Deadline = MonotonicTime.Never }).RemoveAll(link => link.Origin == LinkOrigin.Probe);
+        ? this with { Deadline = Deadline == MonotonicTime.Never ? now + ProbeInterval : Deadline }
+        : (this with { Deadline = MonotonicTime.Never, ProbeRounds = 0 }).RemoveAll(link => link.Origin == LinkOrigin.Probe);
 
     private Next SelectBest()
     {

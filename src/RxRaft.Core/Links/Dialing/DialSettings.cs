@@ -15,6 +15,10 @@ internal sealed record DialSettings(TimeSpan Timeout, Backoff Backoff)
     /// <summary>After so many handshakes without a connection, each further one backs off.</summary>
     public long MaxQuickHandshakes { get; init; } = long.MaxValue;
 
+    /// <summary>The time after the start of a handshake until another may run beside it. Four times that for each further one.</summary>
+    /// <remarks>For TLS: a handshake may be slow because processors are busy, and each further one slows all of them down.</remarks>
+    public TimeSpan HandshakeSpacing { get; init; }
+
     /// <summary>The time in one step after which the next IP address of a name is tried too (RFC 8305, §5).</summary>
     public TimeSpan AttemptDelay { get; init; } = TimeSpan.FromMilliseconds(250);
 

@@ -10,7 +10,7 @@ internal sealed record Dialing(AddressRotation Addresses, RedialPace Pace) : IRe
     private const int MaxRememberedFailures = 16;
 
     public MonotonicTime Deadline => MonotonicTime.Min(
-        MonotonicTime.Min(MayStartRace ? Pace.NextAttempt : MonotonicTime.Never, Races.GetEarliest(race => race.Deadline)),
+        MonotonicTime.Min(MayStartRace ? NextAttempt : MonotonicTime.Never, Races.GetEarliest(race => race.Deadline)),
         SilenceDeadline);
 
     private DialSettings Settings => Pace.Settings;
@@ -33,6 +33,9 @@ internal sealed record Dialing(AddressRotation Addresses, RedialPace Pace) : IRe
 
     private MonotonicTime SilenceDeadline => Races.GetEarliest(race => race.Sockets.GetEarliest(socket =>
         HasListenedAt(race, socket.Id.Target) ? Silence.GetDeadline(socket) : MonotonicTime.Never));
+
+    /// <remarks>The handshakes of abandoned attempts count, too: they cost the same.</remarks>
+    private MonotonicTime NextAttempt => Pace.GetNextAttempt(Races.Fold(0, (count, race) => count + (race.IsHandshaking ? 1 : 0)));
 
     private bool MayStartRace => IsWanted && Races.Count < MaxRaces && Races.ForAll(race => race.IsAbandoned || MayOverlap(race));
 
@@ -79,7 +82,7 @@ internal sealed record Dialing(AddressRotation Addresses, RedialPace Pace) : IRe
 
     private Next StartRace(MonotonicTime now)
     {
-        if (!MayStartRace || now < Pace.NextAttempt) return this;
+        if (!MayStartRace || now < NextAttempt) return this;
 
         var race = new AddressRace(StartedRaces, Addresses.Next, LastWorking, Settings, now);
         Next started = this with

@@ -5,10 +5,16 @@ internal sealed record RedialPace(DialSettings Settings, Randomness Random)
 {
     private const int MaxImmediateRetries = 2;
 
-    public MonotonicTime NextAttempt { get; private init; }
+    /// <summary>Only keeps the arithmetic in range: handshakes time out long before.</summary>
+    private const int MaxCountedHandshakes = 5;
 
     /// <summary>Whether any attempt has succeeded so far.</summary>
     public bool HasConnected { get; private init; }
+
+    private MonotonicTime NextAttempt { get; init; }
+
+    /// <summary>None if the running handshakes have begun before the latest sign of the other process.</summary>
+    private Option<MonotonicTime> LastHandshakeStart { get; init; }
 
     private int Failures { get; init; }
 
@@ -19,14 +25,26 @@ internal sealed record RedialPace(DialSettings Settings, Randomness Random)
 
     private MonotonicTime NextImmediateRedial { get; init; }
 
+    /// <summary>Returns when the next attempt may start, beside so many handshakes.</summary>
+    public MonotonicTime GetNextAttempt(int runningHandshakes)
+    {
+        if (runningHandshakes == 0 || LastHandshakeStart.Case is not MonotonicTime start) return NextAttempt;
+
+        var factor = Math.Pow(4, Math.Min(runningHandshakes, MaxCountedHandshakes) - 1);
+        return MonotonicTime.Max(NextAttempt, start + factor * Settings.HandshakeSpacing);
+    }
+
     public RedialPace OnAttemptStarted(MonotonicTime now) => this with { NextAttempt = now + Settings.ProbeInterval.IfNone(TimeSpan.Zero) };
 
     /// <remarks>
     /// Unlike a lost request to connect, a handshake costs the other side processor time. If it is slower than these attempts, it would
     /// only ever get to those that have already timed out.
     /// </remarks>
-    public RedialPace OnHandshakeStarted(MonotonicTime now) =>
-        Handshakes < Settings.MaxQuickHandshakes ? this with { Handshakes = Handshakes + 1 } : BackOff(now);
+    public RedialPace OnHandshakeStarted(MonotonicTime now)
+    {
+        var started = this with { LastHandshakeStart = now };
+        return Handshakes < Settings.MaxQuickHandshakes ? started with { Handshakes = Handshakes + 1 } : started.BackOff(now);
+    }
 
     /// <remarks>Clients are too many for quick attempts.</remarks>
     public RedialPace OnFailure(ConnectError error, MonotonicTime now) =>
@@ -50,7 +68,7 @@ internal sealed record RedialPace(DialSettings Settings, Randomness Random)
             : ended with { NextAttempt = now, ImmediateRetriesLeft = MaxImmediateRetries };
     }
 
-    public RedialPace RetryNow() => this with { Failures = 0, NextAttempt = MonotonicTime.Zero };
+    public RedialPace RetryNow() => this with { Failures = 0, NextAttempt = MonotonicTime.Zero, LastHandshakeStart = None };
 
     private RedialPace OnPeerFailure(ConnectError error, MonotonicTime now) => error switch
     {

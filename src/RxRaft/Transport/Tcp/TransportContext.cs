@@ -16,6 +16,7 @@ internal sealed record TransportContext(TcpTransportOptions Options, IEventLoop 
     {
         ProbeInterval = Options.KeepAliveInterval,
         MaxQuickHandshakes = (long)(Options.UnresponsivePeerTimeout / Options.KeepAliveInterval),
+        HandshakeSpacing = Tls is null ? TimeSpan.Zero : Options.HandshakeTimeout / 8,
     };
 
     /// <summary>Starts a further loop, for work that must not delay the decisions. Throws if there is no free thread.</summary>

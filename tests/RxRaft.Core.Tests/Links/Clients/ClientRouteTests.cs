@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using RxRaft.Links;
 using static RxRaft.Links.RouteEffect;
 using static RxRaft.Links.RouteInput;
@@ -100,6 +101,32 @@ public sealed class ClientRouteTests
         run.Given(Opened(1, leader: 0));
 
         Assert.Equal([(1_000, new AddLink(3, "a")), (2_000, new AddLink(4, "a"))], run.WaitUntil(2_000));
+    }
+
+    [Fact]
+    public void Slow_probes_do_not_pile_up()
+    {
+        run.Given(Opened(1, leader: 0));
+
+        Assert.Equal(2, run.WaitUntil(5_000).Count);
+    }
+
+    [Fact]
+    public void Probes_become_rare_in_a_long_outage_and_are_quick_again_in_the_next()
+    {
+        run.Given(Opened(1, leader: 0));
+        var seconds = new List<double>();
+        while (run.Now < 30_000)
+            if (run.WaitUntil(run.Now + 1_000) is [(var time, AddLink probe)])
+            {
+                seconds.Add(time / 1_000);
+                run.Given(Opened(probe.Link, leader: 0));
+            }
+
+        run.Given(Opened(1, leader: 2), Opened(1, leader: 0));
+
+        Assert.Equal([1, 2, 3, 4, 5, 6, 8, 12, 20, 28], seconds);
+        Assert.Equal(2, run.WaitUntil(32_000).Count);
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using System.Linq;
 using RxRaft.Links;
 using static RxRaft.Links.DialEffect;
@@ -45,6 +46,30 @@ public sealed class DialingTests
         run.Given(new Accepted(FirstV4), new Succeeded(FirstV4), new Redial(Ms(1)));
 
         Assert.Equal([new ShakeHands(new(1, V4), IsTentative: true)], run.When(new Accepted(new(1, V4))));
+    }
+
+    [Fact]
+    public void Slow_TLS_handshakes_get_few_rivals() =>
+        Assert.Equal([250, 1_250, 2_250, 3_250], AcceptUntil(RedialWithTls(), 4_000));
+
+    [Fact]
+    public void Handshake_of_an_abandoned_attempt_still_delays_the_next()
+    {
+        var run = RedialWithTls();
+
+        run.Given(new Stop(), new Start());
+
+        Assert.Equal([250], AcceptUntil(run, 1_000));
+    }
+
+    [Fact]
+    public void Sign_of_life_allows_one_attempt_beside_a_stalled_handshake()
+    {
+        var run = RedialWithTls();
+
+        Assert.Equal([new Connect(new(2, V4))], run.When(new RetryNow()));
+        run.Given(new Accepted(new(2, V4)));
+        Assert.Empty(AcceptUntil(run, 999));
     }
 
     [Fact]
@@ -132,6 +157,27 @@ public sealed class DialingTests
         var run = new ReducerRun<Dialing, DialInput, DialEffect>(new(new(toSeq(addresses)), new(settings, new(1))), new Tick());
         run.Given(new Start());
         return run;
+    }
+
+    /// <summary>A connection has ended, and the first handshake after it has just begun.</summary>
+    private static ReducerRun<Dialing, DialInput, DialEffect> RedialWithTls()
+    {
+        var run = Dial(Peer with { HandshakeSpacing = Ms(250) }, V4);
+        run.Given(new Accepted(FirstV4), new Succeeded(FirstV4), new Redial(Ms(1)), new Accepted(new(1, V4)));
+        return run;
+    }
+
+    /// <summary>Accepts each attempt at once, completes no handshake, and returns the times of the attempts.</summary>
+    private static List<double> AcceptUntil(ReducerRun<Dialing, DialInput, DialEffect> run, int end)
+    {
+        var times = new List<double>();
+        while (run.Now < end)
+            foreach (var connect in run.WaitUntil(run.Now + 1).Select(step => step.Effect).OfType<Connect>())
+            {
+                times.Add(run.Now);
+                run.Given(new Accepted(connect.Socket));
+            }
+        return times;
     }
 
     private static ReducerRun<Dialing, DialInput, DialEffect> DialBothFamilies()

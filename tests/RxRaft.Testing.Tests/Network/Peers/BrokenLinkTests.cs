@@ -67,6 +67,18 @@ public sealed class BrokenLinkTests
     });
 
     [Fact]
+    public void Peer_that_is_too_slow_for_TLS_gets_few_handshakes() => Script.Play(world =>
+    {
+        world.UsesTls = true;
+        var ((a, b), plan) = (Peer.StartPair(world), world.Plan);
+        b.Process.Tls!.CheckTime = TimeSpan.FromMilliseconds(0.9 * plan.HandshakeTimeout - plan.Connect);
+        a.Attempts.Clear();
+        a.SocketTo(b).Reset();
+        world.Await(() => a.Opened == 2, plan.HandshakeTimeout, "A slow handshake completes");
+        world.CheckRange(a.Attempts.Count, 1, 3, "Slow handshakes do not pile up");
+    });
+
+    [Fact]
     public void Relay_that_holds_or_closes_connections_is_dialed_until_the_link_recovers() => Script.Play(world =>
     {
         world.UsesTls = world.Plan.PrefersTls;
@@ -78,7 +90,8 @@ public sealed class BrokenLinkTests
         var slack = plan.Ping;
         world.Await(() => a.Closed == 1, plan.Unresponsive - slack, plan.Unresponsive + slack, "UnresponsivePeerTimeout ends a link");
         relay.HoldExisting();
-        world.Await(() => a.Reaches(b), plan.KeepAlive + 2 * plan.Connect, "A link recovers within one interval");
+        var interval = world.UsesTls ? plan.HandshakeTimeout / 2 : plan.KeepAlive;
+        world.Await(() => a.Reaches(b), interval + 2 * plan.Connect, "A link recovers within one interval");
         world.Run(200);
         relay.Release();
         world.Run(plan.HandshakeTimeout + 500, 200, () => a.CheckDelivery(b, plan.RoundTrip));
