@@ -38,11 +38,14 @@ internal static class StatusText
 
     /// <summary>Returns a line for each node that needs attention.</summary>
     public static IEnumerable<string> FindProblems(RaftStatus status) => status.Members
-        .Select(member => (member.Id, Problem: member.Node is null
-            ? $"does not answer S{status.Node.Id}"
-            : member.Node.Problem ?? (member.Lag > MaxLag ? $"is {member.Lag} entries behind" : null)))
+        .Select(member => (member.Id, Problem: FindProblem(member, status.Node.Id)))
         .Append((status.Node.Id, status.Node.Problem))
         .Where(node => node.Problem is not null).Distinct().Select(node => $"S{node.Id}: {node.Problem}");
+
+    private static string? FindProblem(RaftMemberStatus member, ulong asked) =>
+        member.IsSlow ? "runs, but is too slow to report its status: check its processors, memory and network"
+        : member.Node is null ? $"does not answer S{asked}"
+        : member.Node.Problem ?? (member.Lag > MaxLag ? $"is {member.Lag} entries behind" : null);
 
     private static IEnumerable<string> DescribeParts(RaftStatus status) =>
         from member in status.Members
@@ -93,7 +96,7 @@ internal static class StatusText
     private static string[] DescribeLostQuorum(RaftStatus status)
     {
         var voters = status.Members.Where(member => member.IsVoter).ToList();
-        var working = voters.Count(voter => voter.Node is { CanVote: true });
+        var working = voters.Count(voter => voter.IsSlow || voter.Node is { CanVote: true });
         return status.Leader is not null || voters.Count == 0 || working > voters.Count / 2 ? [] :
         [
             $"No quorum: {working} of {voters.Count} voters can vote, so remove and add do not work. Start the others with their data. "
@@ -102,7 +105,10 @@ internal static class StatusText
     }
 
     private static string GetRole(RaftMemberStatus member) =>
-        member.Node is null ? "unreachable" : !member.IsVoter ? "learner" : member.Node.CanVote ? member.Node.Role : "not-voting";
+        member.IsSlow ? "slow"
+        : member.Node is null ? "unreachable"
+        : !member.IsVoter ? "learner"
+        : member.Node.CanVote ? member.Node.Role : "not-voting";
 
     private static string[] FormatMember(RaftMemberStatus member, string role) =>
     [

@@ -14,6 +14,17 @@ public sealed class StatusTextTests
         Assert.Equal(["S2 has no snapshot at feature level 2 yet: do not raise MinFeatureLevel."], lines.Skip(4));
     }
 
+    [Fact]
+    public void Slow_voters_are_neither_unreachable_nor_a_lost_quorum()
+    {
+        var own = CreateMember(1, snapshotLevel: 1);
+        RaftMemberStatus[] members = [own, own with { Id = 2, Node = null, IsSlow = true }, own with { Id = 3, Node = null }];
+
+        var text = string.Join('\n', StatusText.Format(new("flags", Leader: null, 1, 1, 1, own.Node!, members)));
+
+        Assert.Matches("S2 +- +slow .*\nS3 +- +unreachable .*\nS2: runs, but is too slow.*\nS3: does not answer S1$", text);
+    }
+
     private static RaftMemberStatus CreateMember(ulong id, int snapshotLevel) => new(id, null, IsVoter: true, 0, 0, new()
     {
         Id = id,

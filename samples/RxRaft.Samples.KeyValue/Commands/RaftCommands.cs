@@ -42,7 +42,7 @@ internal static class RaftCommands
         var status = await session.Server.Operations.GetStatusAsync(cancellationToken).ConfigureAwait(false);
         return new Reply.Array(toSeq(status.Members).Map(member => Reply.From(
             $"id={member.Id} address={member.Address} voter={(member.IsVoter ? "yes" : "no")} "
-            + $"role={member.Node?.Role ?? "unreachable"} lag={member.Lag}"
+            + $"role={member.Node?.Role ?? (member.IsSlow ? "slow" : "unreachable")} lag={member.Lag}"
             + (member.Node?.Problem is { } problem ? $" problem={AddAdvice(problem)}" : ""))).Strict());
     }
 

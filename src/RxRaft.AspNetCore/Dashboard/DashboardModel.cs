@@ -82,6 +82,7 @@ internal sealed record DashboardModel(RaftStatus Status, ClusterHistory History,
 
     public static string DescribeRole(RaftMemberStatus member) => GetRole(member) switch
     {
+        _ when member.IsSlow => "slow",
         DisplayedRole.PreCandidate => "pre-candidate",
         DisplayedRole.Learner when member.IsVoter => "not voting",
         var role => role.ToString().ToLowerInvariant(),
@@ -120,8 +121,9 @@ internal sealed record DashboardModel(RaftStatus Status, ClusterHistory History,
 
     private static bool HasStopped(RaftNodeStatus node) => node.Problem == StatusCollector.DescribeStopped(new(node.Id));
 
-    private string? FindProblem(RaftMemberStatus member) => member.Node is null
-        ? $"S{member.Id} does not answer {Self}"
+    private string? FindProblem(RaftMemberStatus member) =>
+        member.IsSlow ? $"S{member.Id} runs, but is too slow to report its status"
+        : member.Node is null ? $"S{member.Id} does not answer {Self}"
         : member.Node.Problem ?? (member.Lag > MaxLag ? Invariant($"S{member.Id} is {member.Lag:N0} entries behind") : null);
 
     /// <remarks>A status has only the leader's term. A follower is known to be in it when it has an entry of that term.</remarks>
@@ -129,6 +131,7 @@ internal sealed record DashboardModel(RaftStatus Status, ClusterHistory History,
 
     private static DisplayedRole GetRole(RaftMemberStatus member) => member.Node switch
     {
+        null when member.IsSlow => DisplayedRole.Unknown,
         null => DisplayedRole.Unreachable,
         var node when HasStopped(node) => DisplayedRole.Down,
         { Role: "leader" } => DisplayedRole.Leader,

@@ -44,6 +44,9 @@ public enum VoterProblem
 
     /// <summary>It cannot reach another voter that is available, so the two cannot elect each other.</summary>
     CutOff = 7,
+
+    /// <summary>It sends Raft's messages, but has not reported its status in time. Only a node that has asked for that knows it.</summary>
+    Slow = 8,
 }
 
 /// <summary>What a leader has observed about a follower, up to the last heartbeat.</summary>

@@ -18,33 +18,34 @@ internal sealed record AvailabilityReport(ulong[][] VoterGroups, Dictionary<ulon
         : null;
 
     /// <summary>Adds to the leader's assessment what the members have just answered. So a failure counts at once.</summary>
-    /// <param name="leader">The reply of the leader, or else of one of its followers.</param>
-    /// <param name="replies">Each has a status.</param>
     /// <returns>Null if there is no leader.</returns>
-    public static FailureTolerance? Combine(OperatorReply leader, OperatorReply[] replies)
+    public static FailureTolerance? Combine(StatusReplies replies)
     {
-        if (leader is not { Availability: { } assessment, Status.Leader: { } leaderId }) return null;
+        if (replies.Best is not { Availability: { } assessment, Status.Leader: { } leaderId }) return null;
 
         var tolerance = new FailureTolerance(
             toSeq(assessment.VoterGroups).Map(ToNodes).Strict(),
             NodeMap.From(assessment.Problems.Select(voter => (new NodeId(voter.Key), voter.Value))));
         foreach (var voter in assessment.VoterGroups.SelectMany(group => group).Select(id => new NodeId(id)))
         {
-            var reply = replies.FirstOrDefault(candidate => candidate.Status!.Node.Id == voter.Value);
-            if (FindProblem(voter, reply) is { } problem && (problem != VoterProblem.Behind || tolerance.IsAvailable(voter)))
+            var reply = replies.Find(voter);
+            if (replies.IsRunning(voter)) tolerance = tolerance with { Running = tolerance.Running.TryAdd(voter) };
+            if (FindProblem(voter, replies) is { } problem && (problem != VoterProblem.Behind || tolerance.IsAvailable(voter)))
                 tolerance = tolerance.WithProblem(voter, problem);
             if (reply?.Status!.Leader != leaderId) tolerance = tolerance.WithMissingLinks(voter, NodeSet.Of(new NodeId(leaderId)));
         }
 
         // Leaving out a voter that reaches few others may be enough for all of them.
-        return replies.Select(reply => (Node: new NodeId(reply.Status!.Node.Id), Missing: ToNodes(reply.Availability?.Unreachable ?? [])))
+        return replies.All
+            .Select(reply => (Node: new NodeId(reply.Status!.Node.Id), Missing: ToNodes(reply.Availability?.Unreachable ?? [])))
             .OrderByDescending(links => links.Missing.Count)
             .Aggregate(tolerance, (all, links) => all.WithMissingLinks(links.Node, links.Missing));
     }
 
     /// <remarks>A voter that cannot vote lacks at least the entry that says so. The leader may know a more exact cause.</remarks>
-    private static VoterProblem? FindProblem(NodeId voter, OperatorReply? reply) =>
-        reply is null ? VoterProblem.Silent
+    private static VoterProblem? FindProblem(NodeId voter, StatusReplies replies) =>
+        replies.IsSlow(voter) ? VoterProblem.Slow
+        : replies.Find(voter) is not { } reply ? VoterProblem.Silent
         : !reply.Status!.Node.CanVote ? VoterProblem.Behind
         : reply.Availability?.Problems.TryGetValue(voter.Value, out var own) == true ? own
         : null;

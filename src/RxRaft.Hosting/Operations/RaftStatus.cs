@@ -56,6 +56,10 @@ public sealed record RaftMemberStatus(
 {
     /// <summary>Whether it is a voter that counts for <see cref="RaftStatus.FailureTolerance"/>. False without a leader.</summary>
     public bool IsAvailable { get; init; }
+
+    /// <summary>Whether its report is missing, although it is connected and has sent a message within <c>MaxElectionTimeout</c>.</summary>
+    /// <remarks>Its machine or its link is overloaded, or has failed only a moment ago. It does not count as available.</remarks>
+    public bool IsSlow { get; init; }
 }
 
 /// <summary>What one node reports about itself. All indexes are inclusive.</summary>

@@ -26,22 +26,20 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
 
     /// <summary>Asks all peers whether they are available.</summary>
     /// <returns>Null if there is no leader.</returns>
-    public async Task<FailureTolerance?> CollectToleranceAsync(CancellationToken cancellationToken)
-    {
-        var replies = await AskAllAsync(new(OperatorRequest.Status), cancellationToken).ConfigureAwait(false);
-        return AvailabilityReport.Combine(SelectBest(replies), replies);
-    }
+    public async Task<FailureTolerance?> CollectToleranceAsync(CancellationToken cancellationToken) =>
+        AvailabilityReport.Combine(await AskAllAsync(new(OperatorRequest.Status), cancellationToken).ConfigureAwait(false));
 
     /// <summary>Asks all peers for their status and their history.</summary>
     public async Task<(RaftStatus Status, ClusterHistory History)> CollectWithHistoryAsync(CancellationToken cancellationToken)
     {
         var replies = await AskAllAsync(new(OperatorRequest.Status, WithHistory: true), cancellationToken).ConfigureAwait(false);
-        return (Combine(replies), ClusterHistory.Merge(history.Samples, [.. replies.Select(r => r.History).OfType<HistoryReport>()]));
+        var histories = replies.All.Select(reply => reply.History).OfType<HistoryReport>();
+        return (Combine(replies), ClusterHistory.Merge(history.Samples, [.. histories]));
     }
 
     /// <returns>Null if the peer does not answer in time.</returns>
     public async Task<RaftStatus?> RequestReportAsync(NodeId peer, CancellationToken cancellationToken) =>
-        (await AskAsync(peer, new(OperatorRequest.Status), cancellationToken).ConfigureAwait(false))?.Status;
+        (await AskAsync(peer, new(OperatorRequest.Status), cancellationToken).ConfigureAwait(false)).Reply?.Status;
 
     /// <summary>Answers a request for the status.</summary>
     public OperatorReply CreateReply(OperatorRequest request) =>
@@ -50,22 +48,23 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
             Availability = AvailabilityReport.Of(ShownState),
         };
 
-    /// <returns>The reply of this node, then those of its cluster. Each has a status.</returns>
-    private async Task<OperatorReply[]> AskAllAsync(OperatorRequest request, CancellationToken cancellationToken)
+    private async Task<StatusReplies> AskAllAsync(OperatorRequest request, CancellationToken cancellationToken)
     {
         var peers = Peers.Addresses.Keys.Where(peer => peer != running.Node.Id);
-        var replies = await Task.WhenAll(peers.Select(peer => AskAsync(peer, request, cancellationToken))).ConfigureAwait(false);
+        var answers = await Task.WhenAll(peers.Select(peer => AskAsync(peer, request, cancellationToken))).ConfigureAwait(false);
         var own = CreateReply(request);
-        return [own, .. replies.OfType<OperatorReply>()
-            .Where(reply => reply.Status is { } report && !AreOfDifferentClusters(own.Status!.Node, report.Node))];
+        var ofCluster = answers.Select(answer => answer.Reply).OfType<OperatorReply>()
+            .Where(reply => reply.Status is { } report && !AreOfDifferentClusters(own.Status!.Node, report.Node));
+        var late = NodeSet.From(answers.Where(answer => answer.IsLate).Select(answer => answer.Peer));
+        return new([own, .. ofCluster], late, ShownState.Settings.MaxElectionTimeout);
     }
 
     /// <remarks>The members come from the leader, because only it knows their lag.</remarks>
-    private static RaftStatus Combine(OperatorReply[] replies)
+    private static RaftStatus Combine(StatusReplies replies)
     {
-        var reports = replies.Select(reply => reply.Status!).ToList();
-        var best = SelectBest(replies);
-        var tolerance = AvailabilityReport.Combine(best, replies);
+        var reports = replies.All.Select(reply => reply.Status!).ToList();
+        var best = replies.Best;
+        var tolerance = AvailabilityReport.Combine(replies);
         return best.Status! with
         {
             Node = reports[0].Node,
@@ -73,6 +72,7 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
             {
                 Node = reports.Find(report => report.Node.Id == member.Id)?.Node,
                 IsAvailable = tolerance?.IsAvailable(new(member.Id)) == true,
+                IsSlow = replies.IsSlow(new(member.Id)),
             })],
             FailureTolerance = tolerance?.Current,
             MaxFailureTolerance = tolerance?.Max,
@@ -81,20 +81,17 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
         };
     }
 
-    private static OperatorReply SelectBest(OperatorReply[] replies) => replies.Where(reply => reply.Status!.Leader is not null)
-        .MaxBy(reply => (reply.Status!.Term, reply.Status.Leader == reply.Status.Node.Id))
-        ?? replies.FirstOrDefault(reply => reply.Status!.Members.Count > 0) ?? replies[0];
-
-    private async Task<OperatorReply?> AskAsync(NodeId peer, OperatorRequest request, CancellationToken cancellationToken)
+    private async Task<(NodeId Peer, OperatorReply? Reply, bool IsLate)> AskAsync(
+        NodeId peer, OperatorRequest request, CancellationToken cancellationToken)
     {
         using var timeout = new LinkedTimeout(ReportTimeout, time, cancellationToken);
         try
         {
-            return await request.SendAsync(Peers, peer, timeout.Token).ConfigureAwait(false);
+            return (peer, await request.SendAsync(Peers, peer, timeout.Token).ConfigureAwait(false), IsLate: false);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return null;
+            return (peer, Reply: null, IsLate: true);
         }
     }
 

@@ -42,6 +42,43 @@ public sealed class MemberHealthTests : IDisposable
     }
 
     [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void Voter_that_answers_its_leader_but_not_the_status_is_slow_and_nobody_should_remove_it(ulong asked)
+    {
+        Start(nodes: 3);
+        ((SimulatedHost)cluster.GetHost(S3)!).Peers!.Serve((_, _) => new TaskCompletionSource<byte[]>().Task);
+
+        var status = GetStatus(new(asked));
+
+        Assert.Equal([false, false, true], status.Members.Select(member => member.IsSlow));
+        Assert.EndsWith("allows 1: S3 runs, but is too slow to report its status", status.ToleranceDescription);
+    }
+
+    [Fact]
+    public void Voter_that_has_been_silent_for_an_election_timeout_is_not_slow()
+    {
+        Start(nodes: 3);
+        cluster.Pause(S3, 10 * Second);
+        cluster.RunFor(Second);
+
+        var status = GetStatus(S2);
+
+        Assert.DoesNotContain(status.Members, member => member.IsSlow);
+        Assert.Contains("rxraft remove", status.ToleranceDescription);
+    }
+
+    [Fact]
+    public void Nobody_should_remove_a_voter_that_only_the_asked_node_cannot_reach()
+    {
+        Start(nodes: 3);
+        cluster.Network.CutLink(S2, S3);
+        cluster.RunFor(Second);
+
+        Assert.EndsWith("S3 does not answer", GetStatus(S2).ToleranceDescription);
+    }
+
+    [Theory]
     [InlineData("is rejected")]
     [InlineData("is stalled")]
     [InlineData("is short of disk space")]
@@ -262,6 +299,8 @@ public sealed class MemberHealthTests : IDisposable
 
     private HealthReportEntry CheckHealth(NodeId node) =>
         Call(node, services => services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Entries.Values.Single();
+
+    private RaftStatus GetStatus(NodeId node) => Call(node, services => services.GetRequiredService<RaftOperations>().GetStatusAsync());
 
     private string? FindObstacle(NodeId node, NodeId? asked = null) =>
         Record.Exception(() => Run(asked ?? S1, operations => operations.EnsureCanStopAsync(node)))?.Message;

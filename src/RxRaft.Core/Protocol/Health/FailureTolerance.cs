@@ -16,6 +16,9 @@ internal sealed record FailureTolerance(
     /// <summary>Whether the cluster can take fewer failures than its size allows.</summary>
     public bool IsReduced => Current < Max;
 
+    /// <summary>The members that are known to have run a moment ago. Nobody should remove them for being silent.</summary>
+    public Set<Ascending<NodeId>, NodeId> Running { get; init; } = [];
+
     /// <summary>The voters that each voter with <see cref="VoterProblem.CutOff"/> cannot reach.</summary>
     private Map<Ascending<NodeId>, NodeId, Set<Ascending<NodeId>, NodeId>> MissingLinks { get; init; } = [];
 
@@ -54,7 +57,7 @@ internal sealed record FailureTolerance(
             + (Current == 0 ? "no more failures" : Current == 1 ? "1 more failure" : TextFormat.Invariant($"{Current} more failures"));
         if (!IsReduced) return summary;
 
-        var advice = Problems.Values.Exists(problem => problem == VoterProblem.Silent)
+        var advice = Problems.Exists((voter, problem) => problem == VoterProblem.Silent && !Running.Contains(voter))
                 ? ". Start a silent voter or, if it is gone for good, run 'rxraft remove': taking it out of Peers does not remove it"
             : Problems.Values.Exists(problem => problem == VoterProblem.Rejected) ? ". Run 'rxraft replace' for a voter with another disk"
             : "";
@@ -94,6 +97,7 @@ internal sealed record FailureTolerance(
         VoterProblem.ShortOfSpace => "is short of disk space, or its log is full",
         VoterProblem.Stopping => "is stopping",
         VoterProblem.Damaged => "has a damaged log, and could not start again",
+        VoterProblem.Slow => "runs, but is too slow to report its status",
         VoterProblem.CutOff => $"cannot reach {TextFormat.Nodes(MissingLinks.Find(voter).IfNone(NodeSet.Empty))}",
         _ => throw Unreachable.Case(problem),
     };
