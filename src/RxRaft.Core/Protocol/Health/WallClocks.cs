@@ -38,7 +38,13 @@ internal static class WallClocks
         var interval = LacksReadings(judged) || state.IsQuorumAlone ? state.Settings.HeartbeatInterval
             : disagreement.IsSome ? DisagreementInterval
             : ComparisonInterval;
-        return judged.SetAlarm(AlarmKind.WallClockDisagrees, disagreement).Then(RequestReadings, interval);
+
+        // After the start, the comparison that finds the first readings would otherwise ask for them again.
+        var minAge = Durations.Max(interval, DisagreementInterval) / 2;
+        var outdated = state.GetOtherVoters().Filter(voter => !judged.Clock.Peers.Find(voter).Exists(IsRecent)).Strict();
+        return judged.SetAlarm(AlarmKind.WallClockDisagrees, disagreement).Then(RequestReadings, outdated, interval);
+
+        bool IsRecent(PeerClock reading) => state.Now - reading.ReadAt < minAge;
     }
 
     /// <summary>Handles a jump of the node's own clock. It changes the cluster's clock only if a majority agrees with it.</summary>
@@ -46,7 +52,7 @@ internal static class WallClocks
     {
         var changed = SelectClusterClock(state with { Clock = state.Clock with { WallClockStart = start } });
         var isJump = state.Clock.WallClockStart.Exists(before => (start - before).Duration() > Tolerance);
-        return isJump ? RequestReadings(changed, DisagreementInterval) : changed.ToTransition();
+        return isJump ? RequestReadings(changed, state.GetOtherVoters(), DisagreementInterval) : changed.ToTransition();
     }
 
     /// <summary>Asks again along with the votes, if the candidate does not know the date yet.</summary>
@@ -98,11 +104,11 @@ internal static class WallClocks
         state.Clock is { IsAgreed: false, WallClockStart.IsSome: true }
         && state.GetOtherVoters().Exists(voter => !state.Clock.Peers.ContainsKey(voter));
 
-    private static Transition RequestReadings(NodeState state, TimeSpan untilNextComparison)
+    private static Transition RequestReadings(NodeState state, Seq<NodeId> voters, TimeSpan untilNextComparison)
     {
         var waiting = state with { Clock = state.Clock with { NextComparison = state.Now + untilNextComparison } };
         return state.Configuration.MemberSet.Contains(state.Self)
-            ? waiting.SendToAll(state.GetOtherVoters(), new RaftMessage.ReadClock(state.CurrentTerm, state.Now))
+            ? waiting.SendToAll(voters, new RaftMessage.ReadClock(state.CurrentTerm, state.Now))
             : waiting.ToTransition();
     }
 

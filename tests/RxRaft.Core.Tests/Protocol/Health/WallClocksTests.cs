@@ -94,6 +94,9 @@ public sealed class WallClocksTests
     }
 
     [Fact]
+    public void Clock_that_was_just_read_is_not_read_again() => Assert.Empty(Wait(ReadBoth(0, 0), 50).ReceiversOf<ReadClock>());
+
+    [Fact]
     public void New_leader_waits_for_an_agreement_for_at_most_an_election_timeout()
     {
         var leader = SetClock(Given.Candidate(), 0).State.Receive(S2, Messages.VoteGranted(4)).State;
