@@ -1,4 +1,3 @@
-using System.Linq;
 using LanguageExt.ClassInstances;
 using Next = RxRaft.Decision<RxRaft.Links.Admission, RxRaft.Links.AdmissionEffect>;
 
@@ -96,8 +95,8 @@ internal sealed record Admission(int MaxHandshakes, int MaxWaiting, TimeSpan Tim
             Map<OrdStringOrdinal, string, int>(), (counts, entry) => counts.AddOrUpdate(entry.Host, count => count + 1, 1));
 
         // One of so many hosts has no handshake, so no older connection can win.
-        var candidates = Waiting.EnumerateNewestReady().Take(handshakes.Count + 1);
-        return candidates.MinBy(candidate => handshakes.Find(candidate.Host).IfNone(0))!;
+        var candidates = Waiting.GetNewestReady(handshakes.Count + 1);
+        return (AcceptedConnection)candidates.FindBest(candidate => -handshakes.Find(candidate.Host).IfNone(0));
     }
 
     private Next TimeOutSilent(MonotonicTime now)

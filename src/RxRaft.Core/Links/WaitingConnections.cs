@@ -1,4 +1,3 @@
-using System.Collections.Generic;
 using LanguageExt.ClassInstances;
 using Ids = LanguageExt.Set<RxRaft.Protocol.Ascending<long>, long>;
 
@@ -32,10 +31,17 @@ internal sealed record WaitingConnections
     /// <summary>The negated ids, so that the newest comes first.</summary>
     private Ids NewestReadyOfEachHost { get; init; }
 
-    /// <summary>Returns the newest ready connection of each host, newest first, and only as far as the caller reads.</summary>
-    public IEnumerable<AcceptedConnection> EnumerateNewestReady()
+    /// <summary>Returns the newest ready connection of each host, newest first, for at most so many hosts.</summary>
+    public Seq<AcceptedConnection> GetNewestReady(int maxHosts)
     {
-        foreach (var negatedId in NewestReadyOfEachHost) yield return All[-negatedId];
+        var newest = Seq<AcceptedConnection>();
+        foreach (var negatedId in NewestReadyOfEachHost)
+        {
+            if (newest.Count == maxHosts) break;
+            newest = newest.Add(All[-negatedId]);
+        }
+
+        return newest;
     }
 
     public WaitingConnections Add(AcceptedConnection connection) =>
