@@ -66,10 +66,13 @@ public enum AlarmKind
     /// <remarks>Free some space or enlarge the disk.</remarks>
     IncomingSnapshotDropped = 11,
 
-    /// <summary>The leader's next timer is 5 s late, for example because its command fails. The later ones wait behind it.</summary>
+    /// <summary>
+    /// The leader's next timer is 5 s late, for example because its command fails, and the later ones wait behind it. Or a timer has set
+    /// itself to "now" for 5 s.
+    /// </summary>
     /// <remarks>
-    /// If its command fails, remove that item with another command, or deploy a corrected program. Otherwise correct the clocks, or look
-    /// for other alarms and for overload. The leader tries again at least every 10 s.
+    /// If the message names a command, remove that item with another command, or deploy a corrected program. Otherwise correct the clocks,
+    /// or look for other alarms and for overload. The leader tries again at least every 10 s.
     /// </remarks>
     TimerStuck = 12,
 

@@ -19,12 +19,19 @@ internal sealed class DueTimers<TState, TCommand, TResult>(
     /// <summary>Limits how long the commands of clients wait behind a batch, if each timer does much work.</summary>
     private static readonly TimeSpan MaxLookahead = TimeSpan.FromMilliseconds(2);
 
-    // One for each kind, so that a stuck timer does not hold up those of the other kind.
-    private readonly TimerBackoff elapsedBackoff = new();
-    private readonly TimerBackoff dateBackoff = new();
+    // Each has its own pauses, so that a stuck timer does not hold up those of the other clock.
+    private readonly TimerClock elapsedClock = new(isWallClock: false);
+    private readonly TimerClock wallClock = new(isWallClock: true);
+    private bool isTurnOfDates;
 
     /// <summary>Why a timer is stuck; null if none is.</summary>
-    public string? Problem => elapsedBackoff.Problem ?? dateBackoff.Problem;
+    public string? Problem => elapsedClock.Backoff.Problem ?? wallClock.Backoff.Problem;
+
+    /// <summary>The command of a timer that has set itself to "now" for too long; null if there is none.</summary>
+    public string? LoopingCommand =>
+        elapsedClock.Loop.IsAlarming ? elapsedClock.Loop.Command
+        : wallClock.Loop.IsAlarming ? wallClock.Loop.Command
+        : null;
 
     /// <summary>Whether the state machine threw in the last call of <see cref="GetNext"/>, so that any timer may be due.</summary>
     public bool IsNextUnknown { get; private set; }
@@ -33,14 +40,12 @@ internal sealed class DueTimers<TState, TCommand, TResult>(
     private int PartNumber => (int)view.State.Configuration.Metadata.FindPartNumber(part);
 
     /// <summary>When a stuck timer is tried again; <see cref="MonotonicTime.Never"/> if none has a pause after this time.</summary>
-    public MonotonicTime GetPauseEnd(MonotonicTime now) => MonotonicTime.Min(
-        elapsedBackoff.PauseEnd > now ? elapsedBackoff.PauseEnd : MonotonicTime.Never,
-        dateBackoff.PauseEnd > now ? dateBackoff.PauseEnd : MonotonicTime.Never);
+    public MonotonicTime GetPauseEnd(MonotonicTime now) => MonotonicTime.Min(elapsedClock.GetPauseEnd(now), wallClock.GetPauseEnd(now));
 
     public void Reset()
     {
-        elapsedBackoff.Reset();
-        dateBackoff.Reset();
+        elapsedClock.Reset();
+        wallClock.Reset();
     }
 
     /// <summary>Returns the next timers of a state. None are returned if the state machine throws, which is a problem.</summary>
@@ -49,16 +54,17 @@ internal sealed class DueTimers<TState, TCommand, TResult>(
         try
         {
             var timer = stateMachine.GetNextTimer(state).IfNone(default(Timer<TCommand>));
-            if (timer.AtElapsedTime.IsNone) elapsedBackoff.Reset();
-            if (timer.AtDate.IsNone) dateBackoff.Reset();
+            if (timer.AtElapsedTime.IsNone) elapsedClock.Reset();
+            if (timer.AtDate.IsNone) wallClock.Reset();
             IsNextUnknown = false;
             return timer;
         }
         catch (Exception failure)
         {
             IsNextUnknown = true;
-            elapsedBackoff.OnDue(long.MinValue, default, now);
-            if (now >= elapsedBackoff.PauseEnd) elapsedBackoff.OnFailure($"GetNextTimer throws {ApplyReports.Describe(failure)}", now);
+            var backoff = elapsedClock.Backoff;
+            backoff.OnDue(long.MinValue, default, now);
+            if (now >= backoff.PauseEnd) backoff.OnFailure($"GetNextTimer throws {ApplyReports.Describe(failure)}", now);
             return default;
         }
     }
@@ -72,18 +78,27 @@ internal sealed class DueTimers<TState, TCommand, TResult>(
     public Seq<Proposal> Collect(Timer<TCommand> next, TState state, ApplyContext context, bool allowsDates, MonotonicTime now)
     {
         List<Proposal>? batch = null;
-        for (var bytes = 0; SelectDue(next, context, allowsDates, now) is var (backoff, due, serialized);)
+        var (searchesElapsed, searchesDates) = (true, true);
+        for (var bytes = 0; SelectDue(next, context, allowsDates, now) is { } timer;)
         {
+            var (clock, backoff, serialized) = (timer.Clock, timer.Clock.Backoff, timer.Bytes);
             (batch ??= []).Add(new(new Payload.Command(requests.Ids.Next(PartNumber), FirstUnanswered: 0, serialized)));
             bytes += serialized.Length;
+            isTurnOfDates = clock == elapsedClock;
 
-            var (after, problem) = TryApply(state, serialized, context with { Index = context.Index + (batch.Count - 1) });
+            var ownContext = context with { Index = context.Index + (batch.Count - 1) };
+            var (after, problem) = TryApply(state, serialized, ownContext);
             var following = problem is null ? GetNext(after, now) : next;
-            if (problem is null && IsStillNext(following, backoff, due, serialized))
+            if (problem is null && IsStillNext(following, timer))
                 problem = AreEqual(state, after, byValue: backoff.TryBeginComparison(now)) ? "changes nothing"
                     : backoff.HasRepeatedTooLong(now) ? "has stayed the next one for a minute"
                     : null;
             if (problem is not null) backoff.OnFailure($"its command {Format(serialized)} {problem}", now);
+
+            // The search costs calls of Apply. So it runs once in a batch, unless a known loop may hide among other timers.
+            ref var searches = ref clock == elapsedClock ? ref searchesElapsed : ref searchesDates;
+            if (searches && MayLoop(timer, following, context))
+                searches = !DetectLoop(timer, state, ownContext, now) && clock.Loop.IsThrottled;
 
             (state, next) = (after, following);
             if (batch.Count == MaxBatchCount || bytes >= MaxBatchBytes || view.Now - now > MaxLookahead) break;
@@ -92,32 +107,89 @@ internal sealed class DueTimers<TState, TCommand, TResult>(
         return batch is null ? [] : toSeq(batch.ToArray());
     }
 
+    /// <summary>The clocks take turns, so that no number of timers on one of them holds up the other.</summary>
     private DueTimer? SelectDue(Timer<TCommand> next, ApplyContext context, bool allowsDates, MonotonicTime now)
     {
-        var byElapsedTime = next.AtElapsedTime.Case is ValueTuple<TimeSpan, TCommand>(var time, var first)
-            ? Prepare(elapsedBackoff, time.Ticks, isDue: time <= context.ElapsedTime, first, now)
-            : null;
-        return byElapsedTime ?? (next.AtDate.Case is ValueTuple<DateTimeOffset, TCommand>(var date, var second)
-            ? Prepare(dateBackoff, date.UtcTicks, isDue: allowsDates && date <= context.WallClock, second, now)
-            : null);
+        DueTimer? PrepareElapsed() => Prepare(elapsedClock, next, context, isAllowed: true, now);
+        DueTimer? PrepareDate() => Prepare(wallClock, next, context, allowsDates, now);
+
+        return isTurnOfDates ? PrepareDate() ?? PrepareElapsed() : PrepareElapsed() ?? PrepareDate();
     }
 
-    /// <returns>Null if the timer is not due, has a pause, or has a command that must not enter the log.</returns>
-    private DueTimer? Prepare(TimerBackoff backoff, long due, bool isDue, TCommand command, MonotonicTime now)
+    /// <returns>Null if no timer of the clock is due, or it has a pause, or a command that must not enter the log.</returns>
+    private DueTimer? Prepare(TimerClock clock, Timer<TCommand> next, ApplyContext context, bool isAllowed, MonotonicTime now)
     {
-        if (!isDue)
+        if (clock.Find(next).Case is not ValueTuple<long, TCommand>(var due, var command)) return null;
+
+        var time = clock.GetTime(context);
+        if (!isAllowed || due > time)
         {
-            backoff.Reset();
+            clock.Reset();
+            return null;
+        }
+
+        clock.Loop = clock.Loop.Expire(now);
+        var latestDue = time - clock.Loop.Delay.Ticks;
+        if (due > latestDue)
+        {
+            clock.DelayEnd = now + new TimeSpan(due - latestDue);
             return null;
         }
 
         var (bytes, problem) = Serialize(command);
-        backoff.OnDue(due, bytes, now);
-        if (now < backoff.PauseEnd) return null;
-        if (problem is null) return new(backoff, due, bytes);
+        clock.Backoff.OnDue(due, bytes, now);
+        if (now < clock.Backoff.PauseEnd) return null;
+        if (problem is null) return new(clock, due, command, bytes);
 
-        backoff.OnFailure($"its command cannot be proposed: {problem}", now);
+        clock.Backoff.OnFailure($"its command cannot be proposed: {problem}", now);
         return null;
+    }
+
+    /// <summary>Returns whether another timer is due after this one, and is not simply one more with the same deadline.</summary>
+    private static bool MayLoop(DueTimer timer, Timer<TCommand> following, ApplyContext context)
+    {
+        var (time, followingDue) = (timer.Clock.GetTime(context), timer.Clock.GetDue(following));
+        return followingDue <= time && (followingDue > timer.Due || timer.Due == time);
+    }
+
+    /// <summary>Finds out whether the timer's command sets a timer to "now", whose command does so again, and so on.</summary>
+    /// <remarks>
+    /// The state shows only its first timer. So the clock is set to this timer's deadline, which puts a new timer before all that wait.
+    /// Unlike those of a backlog, its deadline changes if the command gets another time.
+    /// </remarks>
+    private bool DetectLoop(DueTimer timer, TState state, ApplyContext context, MonotonicTime now)
+    {
+        var clock = timer.Clock;
+        try
+        {
+            var onTime = clock.WithTime(context, timer.Due);
+            var (after, next) = Fire(state, timer.Command, onTime);
+            var nextDue = clock.GetDue(next);
+            if (nextDue > timer.Due) return false;
+
+            var late = clock.WithTime(context, Math.Max(clock.GetTime(context), timer.Due + TimeSpan.TicksPerMillisecond));
+            if (clock.GetDue(Fire(state, timer.Command, late).Next) <= nextDue) return false;
+
+            for (var length = 1; length < TimerLoop.MinLength; length++)
+            {
+                if (clock.Find(next).Case is not ValueTuple<long, TCommand>(var due, var command) || due > timer.Due) return false;
+
+                (after, next) = Fire(after, command, onTime with { Index = context.Index + length });
+            }
+
+            clock.Loop = clock.Loop.Observe(Format(timer.Bytes), backdating: new(checked(timer.Due - nextDue)), now);
+            return true;
+        }
+        catch (Exception)
+        {
+            return false;       // the time was invented, so the failure says nothing about the real command
+        }
+    }
+
+    private (TState State, Timer<TCommand> Next) Fire(TState state, TCommand command, ApplyContext context)
+    {
+        var after = stateMachine.Apply(state, command, context with { IsLookahead = true }).State;
+        return (after, stateMachine.GetNextTimer(after).IfNone(default(Timer<TCommand>)));
     }
 
     private (ReadOnlyMemory<byte> Bytes, string? Problem) Serialize(TCommand command)
@@ -150,13 +222,8 @@ internal sealed class DueTimers<TState, TCommand, TResult>(
         }
     }
 
-    private bool IsStillNext(Timer<TCommand> next, TimerBackoff backoff, long due, ReadOnlyMemory<byte> command)
-    {
-        var ofSameKind = backoff == elapsedBackoff
-            ? next.AtElapsedTime.Map(timer => (Due: timer.ElapsedTime.Ticks, timer.Command))
-            : next.AtDate.Map(timer => (Due: timer.Date.UtcTicks, timer.Command));
-        return ofSameKind.Exists(timer => timer.Due == due && Serialize(timer.Command).Bytes.Span.SequenceEqual(command.Span));
-    }
+    private bool IsStillNext(Timer<TCommand> next, DueTimer fired) => fired.Clock.Find(next)
+        .Exists(timer => timer.Due == fired.Due && Serialize(timer.Command).Bytes.Span.SequenceEqual(fired.Bytes.Span));
 
     /// <param name="byValue">Whether to recognize a copy, such as a list that was filtered in vain. That reads both states.</param>
     private bool AreEqual(TState before, TState after, bool byValue)
@@ -176,5 +243,5 @@ internal sealed class DueTimers<TState, TCommand, TResult>(
     private string Format(ReadOnlyMemory<byte> command) => CommandText.Format(stateMachine.CommandSerializer, command);
 
     /// <param name="Due">In ticks of its clock.</param>
-    private sealed record DueTimer(TimerBackoff Backoff, long Due, ReadOnlyMemory<byte> Bytes);
+    private sealed record DueTimer(TimerClock Clock, long Due, TCommand Command, ReadOnlyMemory<byte> Bytes);
 }

@@ -5,7 +5,8 @@ namespace RxRaft;
 /// <param name="IsAlarming">Whether the next timer is too late. Only the leader's own delay counts, and not an outage before it.</param>
 internal readonly record struct TimerLateness(Option<MonotonicTime> OverdueSince, bool IsAlarming)
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(5);
+    /// <summary>A problem that lasts for this time is an alarm.</summary>
+    public static readonly TimeSpan Limit = TimeSpan.FromSeconds(5);
 
     /// <summary>Returns for how long the older of the next timers has been due; zero if none is.</summary>
     public static TimeSpan GetOverdueTime<TCommand>(Timer<TCommand> next, ApplyContext context)

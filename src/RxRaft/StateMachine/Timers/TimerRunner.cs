@@ -105,7 +105,7 @@ internal sealed class TimerRunner<TState, TCommand, TResult>(
 
         WakeBy(dueTimers.GetPauseEnd(now));
         lateness = node.IsServicePaused ? default : lateness.Observe(overdue, now);     // a pause counts as an outage
-        SetAlarm(lateness.IsAlarming ? DescribeLateness(waitsForClocks: next.AtDate.IsSome && !allowsDates) : null);
+        SetAlarm(DescribeProblem(waitsForClocks: next.AtDate.IsSome && !allowsDates));
         if (overdue > TimeSpan.Zero) WakeBy(now + PollInterval);
     }
 
@@ -145,6 +145,15 @@ internal sealed class TimerRunner<TState, TCommand, TResult>(
         static TimeSpan RoundUp(TimeSpan duration) =>
             TimeSpan.FromMilliseconds(Math.Ceiling(Min(duration, PollInterval).TotalMilliseconds));
     }
+
+    private string? DescribeProblem(bool waitsForClocks) =>
+        dueTimers.LoopingCommand is { } command ? DescribeLoop(command)
+        : lateness.IsAlarming ? DescribeLateness(waitsForClocks)
+        : null;
+
+    private static string DescribeLoop(string command) =>
+        $"A timer never ends: its command {command} sets a timer that is due at once, again and again. So all timers on its clock fire "
+        + "1 s late. Correct Apply so that it sets a later time, or remove that item with another command";
 
     private string DescribeLateness(bool waitsForClocks) =>
         dueTimers.Problem is { } problem ? $"A timer blocks the later ones: {problem}. Correct Apply or GetNextTimer"
