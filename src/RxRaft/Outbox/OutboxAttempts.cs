@@ -19,7 +19,7 @@ internal sealed class OutboxAttempts<T>(NodeRuntime node, Term term, TimeSpan ti
     /// <summary>Gets the key, the number of the attempt, and its failure.</summary>
     public required Action<string, int, Exception> OnFailure { get; init; }
 
-    public void Start(OutboxAttempt<T> attempt, Action<OutboxAttemptEnd> onEnded)
+    public void Start(OutboxAttempt<T> attempt, Action<OutboxEvent.AttemptEnded> onEnded)
     {
         if (node.Threads.Observers.IsConcurrent) new HandlerContext(ObserverThreads.ForHandlers).Post(_ => Run(), null);
         else node.Threads.LeaderWork.Schedule(Run);
@@ -27,9 +27,9 @@ internal sealed class OutboxAttempts<T>(NodeRuntime node, Term term, TimeSpan ti
         void Run() => _ = RunAsync(attempt, onEnded);
     }
 
-    private async Task RunAsync(OutboxAttempt<T> attempt, Action<OutboxAttemptEnd> onEnded)
+    private async Task RunAsync(OutboxAttempt<T> attempt, Action<OutboxEvent.AttemptEnded> onEnded)
     {
-        var end = new OutboxAttemptEnd(attempt.Item.Key, attempt.IsHandled, Failure: None);
+        var end = new OutboxEvent.AttemptEnded(attempt.Item.Key, attempt.IsHandled, Failure: None);
         try
         {
             // The attempt has waited for a thread, and the timer that ends the lease may be late.

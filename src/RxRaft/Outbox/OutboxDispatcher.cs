@@ -1,120 +1,101 @@
-using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
 using System.Reactive.Concurrency;
-using System.Reactive.Disposables;
+using System.Reactive.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 
 namespace RxRaft;
 
-/// <summary>Runs the <see cref="OutboxSchedule{T}"/> of an outbox, and does what it decides. Thread-safe.</summary>
-/// <remarks>Every call becomes an event. One observer thread at a time processes the events, and only it uses the other fields.</remarks>
-/// <param name="node">The node.</param>
-/// <param name="getOutbox">Returns the outbox of the latest state; null if that has none.</param>
-/// <param name="settings">The limits.</param>
-/// <param name="reports">Shared by the node's outboxes.</param>
-internal sealed class OutboxDispatcher<T>(NodeRuntime node, Func<Outbox<T>?> getOutbox, OutboxSettings settings, OutboxReports reports)
+/// <summary>Gives an <see cref="OutboxSchedule{T}"/> its inputs, and does what it decides. Thread-safe.</summary>
+/// <remarks>All steps run on the observer threads, because they call a function of the user, and may look at a large backlog.</remarks>
+[SuppressMessage("Design", "CA1001", Justification = "It lives as long as its node, whose stop ends the timer of the runner.")]
+internal sealed class OutboxDispatcher<T>
 {
-    private readonly ConcurrentQueue<Action> events = new();
-    private int eventCount;
-    private OutboxSchedule<T> schedule = new(settings);
-    private Option<OutboxAttempts<T>> lease;
-    private (IDisposable Handle, MonotonicTime Time) timer = (Disposable.Empty, MonotonicTime.Never);
-    private TaskCompletionSource? idle;
-    private bool isHandingOver;
-    private bool isClosed;
+    private readonly NodeRuntime node;
+    private readonly Func<Outbox<T>?> getOutbox;
+    private readonly OutboxReports reports;
+    private readonly SerialScheduler steps;
+    private readonly ReducerRunner<OutboxSchedule<T>, OutboxInput<T>, OutboxEffect<T>> schedule;
+    private OutboxAttempts<T>? attempts;        // those of the latest lease; only steps use it
+    private bool isRefreshQueued;
+
+    /// <param name="node">The node.</param>
+    /// <param name="getOutbox">Returns the outbox of the latest state; null if that has none.</param>
+    /// <param name="settings">The limits.</param>
+    /// <param name="reports">Shared by the node's outboxes.</param>
+    public OutboxDispatcher(NodeRuntime node, Func<Outbox<T>?> getOutbox, OutboxSettings settings, OutboxReports reports)
+    {
+        (this.node, this.getOutbox, this.reports) = (node, getOutbox, reports);
+        steps = new(node.Threads.Observers, node.Threads.Timers);
+        schedule = new(steps, () => node.View.Now, new(settings), () => CreateInput(new OutboxEvent.Tick()), Execute);
+    }
 
     public DateTimeOffset WallClock =>
         new(node.View.State.Clock.GetWallClock(node.View.Now) * TimeSpan.TicksPerMillisecond, TimeSpan.Zero);
 
-    public void BeginLease(OutboxAttempts<T> attempts) => Post(() => lease = attempts);
+    public void BeginLease(OutboxAttempts<T> ofLease) => steps.Schedule(() =>
+    {
+        attempts = ofLease;
+        Step(new OutboxEvent.LeaseBegan());
+    });
 
     /// <returns>Completes when no attempt runs.</returns>
-    public Task EndLeaseAsync() => PostAndWaitUntilIdle(() => lease = None);
+    public Task EndLeaseAsync() => PostAndWaitUntilIdle(new OutboxEvent.LeaseEnded());
 
     /// <summary>Starts no attempt any more, in any lease.</summary>
     /// <returns>Completes when no attempt runs.</returns>
-    public Task CloseAsync() => PostAndWaitUntilIdle(() => isClosed = true);
+    public Task CloseAsync() => PostAndWaitUntilIdle(new OutboxEvent.Closed());
 
     /// <summary>Starts no attempt while the value is true.</summary>
-    public void SetHandingOver(bool value) => Post(() => isHandingOver = value);
+    public void SetHandingOver(bool value) => Post(new OutboxEvent.HandOverChanged(value));
 
-    /// <summary>Called when the state may have another outbox. Each event reads the latest state, so one that waits is enough.</summary>
+    /// <summary>Called when the state may have another outbox. A step reads the latest state, so one that waits is enough.</summary>
     public void Refresh()
     {
-        if (events.IsEmpty) Enqueue(() => Step(ended: None));
-    }
+        if (Interlocked.Exchange(ref isRefreshQueued, true)) return;
 
-    private Task PostAndWaitUntilIdle(Action change)
-    {
-        var posted = new TaskCompletionSource<Task>();
-        Post(() =>
+        steps.Schedule(() =>
         {
-            change();
-            idle ??= new();
-            posted.SetResult(idle.Task);
+            Interlocked.Exchange(ref isRefreshQueued, false);
+            Step(new OutboxEvent.Tick());
         });
-        return posted.Task.Unwrap();
     }
 
-    private void Post(Action change) => Enqueue(() =>
+    private Task PostAndWaitUntilIdle(OutboxEvent cause)
     {
-        change();
-        Step(ended: None);
-    });
-
-    private void Enqueue(Action action)
-    {
-        events.Enqueue(action);
-        if (Interlocked.Increment(ref eventCount) == 1) node.Threads.Observers.Run(ProcessEvents);
-    }
-
-    private void ProcessEvents()
-    {
-        do
+        var idle = new TaskCompletionSource();
+        steps.Schedule(() =>
         {
-            if (events.TryDequeue(out var action)) action();
-        }
-        while (Interlocked.Decrement(ref eventCount) > 0);
+            Step(cause);
+            schedule.States.FirstAsync(state => state.IsIdle).Subscribe(_ => node.Threads.Observers.Run(idle.SetResult));
+        });
+        return idle.Task;
     }
 
-    private void Step(Option<OutboxAttemptEnd> ended)
-    {
-        var (outbox, problem) = SelectOutbox();
-        var mayStart = problem.IsNone && !isClosed && !isHandingOver;
-        schedule = schedule.Step(new(node.View.Now, WallClock, outbox, mayStart, ended));
+    private void Post(OutboxEvent cause) => steps.Schedule(() => Step(cause));
 
-        reports.SetWorking(this, lease.IsSome && (mayStart || !schedule.IsIdle));
-        reports.SetAlarm(this, AlarmKind.OutboxStuck, (problem | schedule.Alarm).Case as string);
-        if (lease.Case is OutboxAttempts<T> attempts)
-            foreach (var attempt in schedule.Started) attempts.Start(attempt, end => Enqueue(() => Step(end)));
-        WakeBy(schedule.Deadline);
+    private void Step(OutboxEvent cause) => schedule.Step(CreateInput(cause));
 
-        if (!schedule.IsIdle || idle is not { } waiting) return;
-
-        idle = null;
-        node.Threads.Observers.Run(waiting.SetResult);
-    }
-
-    private (Option<Outbox<T>> Outbox, Option<string> Problem) SelectOutbox()
+    private OutboxInput<T> CreateInput(OutboxEvent cause)
     {
         try
         {
-            return (lease.IsSome && getOutbox() is { } outbox ? Some(outbox) : None, None);
+            return new(cause, new(WallClock, getOutbox() is { } outbox ? Some(outbox) : None));
         }
         catch (Exception failure)
         {
-            return (schedule.Outbox, $"An outbox cannot be found in the state: {ApplyReports.Describe(failure)}");
+            return new(cause, new(WallClock, Outbox: None, Problem: ApplyReports.Describe(failure)));
         }
     }
 
-    /// <remarks>Under load almost every step postpones the deadline. The timer then stays, and is set again when it has fired.</remarks>
-    private void WakeBy(MonotonicTime deadline)
+    private void Execute(OutboxEffect<T> effect)
     {
-        if (deadline >= timer.Time) return;
-
-        // Real timers drop fractions of a millisecond, and would fire again and again until the time is reached.
-        var delay = TimeSpan.FromMilliseconds(Math.Max(1, Math.Ceiling((deadline - node.View.Now).TotalMilliseconds)));
-        timer.Handle.Dispose();
-        timer = (node.Threads.Timers.Schedule(delay, () => Post(() => timer.Time = MonotonicTime.Never)), deadline);
+        switch (effect)
+        {
+            case OutboxEffect<T>.Start(var attempt): attempts!.Start(attempt, Post); break;
+            case OutboxEffect<T>.SetWorking(var isWorking): reports.SetWorking(this, isWorking); break;
+            case OutboxEffect<T>.SetAlarm(var message): reports.SetAlarm(this, AlarmKind.OutboxStuck, message.Case as string); break;
+            default: throw Unreachable.Case(effect);
+        }
     }
 }

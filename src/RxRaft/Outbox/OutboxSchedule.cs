@@ -4,13 +4,13 @@ using System.Linq;
 
 namespace RxRaft;
 
-/// <summary>Decides when the items of an outbox are attempted, and when they are late. <see cref="Step"/> is a pure reducer.</summary>
+/// <summary>Decides when the items of an outbox are attempted, and when they are late.</summary>
 /// <remarks>
 /// An item waits for its group, then for its due time, and then for a place. It keeps the place until its removal is applied. So a
 /// fail-over repeats few items, and never one whose successor in its group has begun. Attempts outlast a lease, because a handler may
 /// ignore its cancellation. Only the first step of a lease looks at the whole backlog.
 /// </remarks>
-internal sealed record OutboxSchedule<T>(OutboxSettings Settings)
+internal sealed record OutboxSchedule<T>(OutboxSettings Settings) : IReducer<OutboxSchedule<T>, OutboxInput<T>, OutboxEffect<T>>
 {
     /// <summary>After this time, an item without a receiver lets the next one start, which may be for another receiver.</summary>
     /// <remarks>A later failure is slow. That includes the timeouts of the handler itself, which are often shorter than ours.</remarks>
@@ -25,18 +25,30 @@ internal sealed record OutboxSchedule<T>(OutboxSettings Settings)
     /// <summary>Each new text of an alarm is logged, and the oldest item changes quickly while a backlog is worked off.</summary>
     private static readonly TimeSpan AlarmTextDuration = TimeSpan.FromSeconds(10);
 
-    /// <summary>The attempts that the last step has started. The end of each must become an input.</summary>
-    public ImmutableList<OutboxAttempt<T>> Started { get; private init; } = [];
-
-    /// <summary>Names the oldest item and what it waits for, if it is late.</summary>
-    public Option<string> Alarm { get; private init; }
-
-    public Option<Outbox<T>> Outbox { get; private init; }
-
     public bool IsIdle => Running.IsEmpty;
 
-    /// <summary>When the next step is needed although nothing has happened.</summary>
-    public MonotonicTime Deadline => MonotonicTime.Min(AlarmDeadline, MonotonicTime.Min(GetFirstTime(Pauses), GetFirstTime(PlaceTimers)));
+    public MonotonicTime Deadline { get; private init; } = MonotonicTime.Never;
+
+    private bool HasLease { get; init; }
+
+    private bool IsHandingOver { get; init; }
+
+    private bool IsClosed { get; init; }
+
+    /// <summary>None without a lease. While there is a <see cref="Problem"/>, it is the last one that was found.</summary>
+    private Option<Outbox<T>> Outbox { get; init; }
+
+    /// <summary>Why the outbox cannot be found in the state.</summary>
+    private Option<string> Problem { get; init; }
+
+    /// <summary>Names the oldest item and what it waits for, if it is late.</summary>
+    private Option<string> Lateness { get; init; }
+
+    private Option<string> Alarm => Problem | Lateness;
+
+    private bool MayStart => HasLease && Problem.IsNone && !IsClosed && !IsHandingOver;
+
+    private bool IsWorking => MayStart || (HasLease && !IsIdle);
 
     private MonotonicTime Now { get; init; }
 
@@ -61,18 +73,46 @@ internal sealed record OutboxSchedule<T>(OutboxSettings Settings)
 
     private ImmutableSortedSet<OutboxTicket> PlaceTimers { get; init; } = [];
 
-    public OutboxSchedule<T> Step(OutboxInput<T> input)
+    public Decision<OutboxSchedule<T>, OutboxEffect<T>> Step(OutboxInput<T> input, MonotonicTime now)
     {
-        var next = (this with { Now = input.Now, Started = [] }).Follow(input.Outbox);
-        if (input.Ended.Case is OutboxAttemptEnd end) next = next.OnAttemptEnded(end);
-        while (GetFirstTime(next.PlaceTimers) <= input.Now) next = next.OnPlaceTimer(next.Running[next.PlaceTimers.Min.Key]);
-        while (GetFirstTime(next.Pauses) <= input.Now) next = next.OnPauseEnded(next.Pauses.Min);
-        while (input.MayStart && next.Places.FindNext().Case is string key) next = next.Start(next.Entries[key]);
-        return next.UpdateAlarm(input.WallClock);
+        var next = (this with { Now = now }).UpdatePermission(input.Event).Observe(input.View);
+        if (input.Event is OutboxEvent.AttemptEnded end) next = next.OnAttemptEnded(end);
+        while (GetFirstTime(next.PlaceTimers) <= now) next = next.OnPlaceTimer(next.Running[next.PlaceTimers.Min.Key]);
+        while (GetFirstTime(next.Pauses) <= now) next = next.OnPauseEnded(next.Pauses.Min);
+
+        Decision<OutboxSchedule<T>, OutboxEffect<T>> decision = next;
+        if (next.IsWorking != IsWorking) decision = decision.With(new OutboxEffect<T>.SetWorking(next.IsWorking));
+        while (next.MayStart && decision.State.Places.FindNext().Case is string key) decision = decision.Then(state => state.Start(key));
+
+        next = decision.State.UpdateAlarm(input.View.WallClock).UpdateDeadline();
+        decision = decision with { State = next };
+        return next.Alarm.IsSameAs(Alarm) ? decision : decision.With(new OutboxEffect<T>.SetAlarm(next.Alarm));
     }
 
     private static MonotonicTime GetFirstTime(ImmutableSortedSet<OutboxTicket> tickets) =>
         tickets.IsEmpty ? MonotonicTime.Never : tickets.Min.Time;
+
+    private OutboxSchedule<T> UpdatePermission(OutboxEvent cause) => cause switch
+    {
+        OutboxEvent.LeaseBegan => this with { HasLease = true },
+        OutboxEvent.LeaseEnded => this with { HasLease = false },
+        OutboxEvent.HandOverChanged(var isHandingOver) => this with { IsHandingOver = isHandingOver },
+        OutboxEvent.Closed => this with { IsClosed = true },
+        OutboxEvent.Tick or OutboxEvent.AttemptEnded => this,
+        _ => throw Unreachable.Case(cause),
+    };
+
+    private OutboxSchedule<T> Observe(OutboxView<T> view) =>
+        !HasLease ? (this with { Problem = None }).Follow(outbox: None)
+        : view.Problem.Case is string problem ? this with { Problem = $"An outbox cannot be found in the state: {problem}" }
+        : (this with { Problem = None }).Follow(view.Outbox);
+
+    /// <remarks>Under load almost every step postpones the deadline. An early tick costs less than setting a timer each time.</remarks>
+    private OutboxSchedule<T> UpdateDeadline()
+    {
+        var needed = MonotonicTime.Min(AlarmDeadline, MonotonicTime.Min(GetFirstTime(Pauses), GetFirstTime(PlaceTimers)));
+        return Deadline > Now && Deadline <= needed ? this : this with { Deadline = needed };
+    }
 
     private OutboxSchedule<T> Follow(Option<Outbox<T>> outbox)
     {
@@ -137,21 +177,23 @@ internal sealed record OutboxSchedule<T>(OutboxSettings Settings)
     private OutboxSchedule<T> OnPauseEnded(OutboxTicket due) =>
         this with { Pauses = Pauses.Remove(due), Places = Places.Enqueue(Entries[due.Key].Lane, due, Entries[due.Key].HasFailedSlowly) };
 
-    private OutboxSchedule<T> Start(Entry entry)
+    private Decision<OutboxSchedule<T>, OutboxEffect<T>> Start(string key)
     {
+        var entry = Entries[key];
         var item = entry.Item;
         if (Outbox.Case is Outbox<T> outbox && !outbox.Contains(item.Key)) return Reset(outbox.Items);       // replaced, as in Follow
 
         var started = this with
         {
-            Started = Started.Add(new(item, entry.Failures + 1, entry.IsHandled)),
             Places = Places.Take(entry.Lane),
             RunningGroups = item.Group is { } group ? RunningGroups.Add(group) : RunningGroups,
         };
-        return started.SetPlace(new(entry, Now, entry.Due), item.Receiver is null ? Now + SlowAttemptTime : MonotonicTime.Never);
+        return new(
+            started.SetPlace(new(entry, Now, entry.Due), item.Receiver is null ? Now + SlowAttemptTime : MonotonicTime.Never),
+            new OutboxEffect<T>.Start(new(item, entry.Failures + 1, entry.IsHandled)));
     }
 
-    private OutboxSchedule<T> OnAttemptEnded(OutboxAttemptEnd end)
+    private OutboxSchedule<T> OnAttemptEnded(OutboxEvent.AttemptEnded end)
     {
         var place = Running[end.Key];
         var hasFailedSlowly = !end.IsHandled && end.Failure.IsSome && Now - place.Since >= SlowAttemptTime;
@@ -196,17 +238,17 @@ internal sealed record OutboxSchedule<T>(OutboxSettings Settings)
     private OutboxSchedule<T> UpdateAlarm(DateTimeOffset wallClock)
     {
         if (Outbox.Case is not Outbox<T> { Items: [var oldest, ..] })
-            return this with { Alarm = None, AlarmDeadline = MonotonicTime.Never };
+            return this with { Lateness = None, AlarmDeadline = MonotonicTime.Never };
 
         // The date also counts the time under earlier leaders. The node's own clock counts even if the date is wrong.
         var entry = Entries[oldest.Key];
         var age = new TimeSpan(Math.Max((wallClock - oldest.AddedAt).Ticks, (Now - entry.Arrival.Time).Ticks));
-        if (age < Settings.AlarmAge) return this with { Alarm = None, AlarmDeadline = Now + (Settings.AlarmAge - age) };
-        if (Alarm.IsSome && Now < AlarmDeadline) return this;
+        if (age < Settings.AlarmAge) return this with { Lateness = None, AlarmDeadline = Now + (Settings.AlarmAge - age) };
+        if (Lateness.IsSome && Now < AlarmDeadline) return this;
 
         var receiver = oldest.Receiver is { } name ? $" for '{name}'" : "";
         var text = $"The outbox item {oldest.Key}{receiver} has waited for more than {Settings.AlarmAge}: {DescribeWait(entry)}";
-        return this with { Alarm = text, AlarmDeadline = Now + AlarmTextDuration };
+        return this with { Lateness = text, AlarmDeadline = Now + AlarmTextDuration };
     }
 
     private string DescribeWait(Entry entry) => (Running.GetValueOrDefault(entry.Item.Key), entry.Failure.Case) switch

@@ -17,6 +17,67 @@ public sealed class OutboxScheduleTests
     private TimeSpan now;
     private ulong index;
     private int maxRunning;
+    private Option<string> alarm, problem;
+    private bool isWorking;
+
+    public OutboxScheduleTests() => Step(new OutboxEvent.LeaseBegan());
+
+    [Fact]
+    public void Hand_over_starts_nothing_and_waits_only_for_running_attempts()
+    {
+        Add(new(1));
+        Step(new OutboxEvent.HandOverChanged(true));
+        var key = Add(Healthy);
+        Assert.True(isWorking);
+
+        Run(2);
+        Assert.False(isWorking);
+        Step(new OutboxEvent.HandOverChanged(false));
+
+        Assert.True(isWorking);
+        Assert.Equal([2], GetStartTimes(key));
+    }
+
+    [Fact]
+    public void Closed_outbox_starts_nothing_in_a_later_lease()
+    {
+        Step(new OutboxEvent.Closed());
+        Step(new OutboxEvent.LeaseEnded());
+        Step(new OutboxEvent.LeaseBegan());
+
+        Add(Healthy);
+
+        Assert.Equal((0, false), (starts.Count, isWorking));
+    }
+
+    [Fact]
+    public void End_of_the_lease_ends_the_retries_and_the_alarm()
+    {
+        Add(Refusing);
+        Run(61);
+        Assert.True(alarm.IsSome);
+        starts.Clear();
+
+        Step(new OutboxEvent.LeaseEnded());
+        Run(120);
+
+        Assert.Equal((0, true, false), (starts.Count, alarm.IsNone, isWorking));
+    }
+
+    [Fact]
+    public void Outbox_that_cannot_be_found_has_an_alarm_and_continues_when_it_is_back()
+    {
+        problem = "KeyNotFoundException";
+        var key = Add(Healthy);
+        Assert.Equal("An outbox cannot be found in the state: KeyNotFoundException", alarm.IfNone(""));
+
+        Run(1);
+        problem = None;
+        Step();
+
+        Assert.Equal([1], GetStartTimes(key));
+        Assert.True(alarm.IsNone);
+    }
 
     [Theory]
     [InlineData(5, int.MaxValue)]
@@ -24,27 +85,27 @@ public sealed class OutboxScheduleTests
     public void Alarm_comes_when_the_oldest_item_is_a_minute_old_with_or_without_failures(double seconds, int failures)
     {
         EachSecond(59, () => Add(new(seconds, failures), "a"));
-        Assert.True(schedule.Alarm.IsNone);
+        Assert.True(alarm.IsNone);
 
         Run(1);
-        Assert.StartsWith($"The outbox item {outbox.Items[0].Key} for 'a' has waited for more than 00:01:00", schedule.Alarm.IfNone(""));
+        Assert.StartsWith($"The outbox item {outbox.Items[0].Key} for 'a' has waited for more than 00:01:00", alarm.IfNone(""));
     }
 
     [Fact]
     public void Receiver_that_works_but_cannot_keep_up_has_the_alarm_until_it_has_caught_up()
     {
         EachSecond(130, () => Add(new(8), "a", count: 4));
-        Assert.True(schedule.Alarm.IsSome);
+        Assert.True(alarm.IsSome);
 
         Run(140);
-        Assert.True(schedule.Alarm.IsNone);
+        Assert.True(alarm.IsNone);
     }
 
     [Fact]
     public void Outbox_that_is_never_empty_but_on_time_has_no_alarm() => EachSecond(200, () =>
     {
         Add(new(1, Failures: 5), "a");
-        Assert.True(schedule.Alarm.IsNone);
+        Assert.True(alarm.IsNone);
     });
 
     [Theory]
@@ -55,12 +116,12 @@ public sealed class OutboxScheduleTests
         Add(Refusing);
         Run(50);
         (schedule, startDate) = (new(OutboxSettings.Default), startDate.AddHours(hours));
-        Step();
+        Step(new OutboxEvent.LeaseBegan());
 
         Run(seconds - 1);
-        Assert.True(schedule.Alarm.IsNone);
+        Assert.True(alarm.IsNone);
         Run(1);
-        Assert.True(schedule.Alarm.IsSome);
+        Assert.True(alarm.IsSome);
     }
 
     [Theory]
@@ -281,13 +342,13 @@ public sealed class OutboxScheduleTests
             now = endsAttempt ? time : schedule.Deadline.SinceStart;
             if (now > end) break;
 
-            Step(endsAttempt ? End(running.Dequeue()) : None);
+            Step(endsAttempt ? End(running.Dequeue()) : null);
         }
 
         now = end;
     }
 
-    private OutboxAttemptEnd End(OutboxAttempt<Work> attempt)
+    private OutboxEvent.AttemptEnded End(OutboxAttempt<Work> attempt)
     {
         if (attempt.Number <= attempt.Item.Value.Failures) return new(attempt.Item.Key, IsHandled: false, "IOException");
 
@@ -295,16 +356,26 @@ public sealed class OutboxScheduleTests
         return new(attempt.Item.Key, IsHandled: true, None);
     }
 
-    private void Step(Option<OutboxAttemptEnd> ended = default)
+    private void Step(OutboxEvent? cause = null)
     {
-        schedule = schedule.Step(new(new(now), startDate + now, outbox, MayStart: true, ended));
-        foreach (var attempt in schedule.Started)
-        {
-            starts.Add((attempt.Item, now.TotalSeconds));
-            running.Enqueue(attempt, now + TimeSpan.FromSeconds(attempt.Item.Value.Seconds));
-        }
-
+        var view = new OutboxView<Work>(startDate + now, problem.IsNone ? Some(outbox) : None, problem);
+        (schedule, var effects) = schedule.Step(new(cause ?? new OutboxEvent.Tick(), view), new(now));
+        foreach (var effect in effects) Execute(effect);
         maxRunning = Math.Max(maxRunning, running.Count);
+    }
+
+    private void Execute(OutboxEffect<Work> effect)
+    {
+        switch (effect)
+        {
+            case OutboxEffect<Work>.Start(var attempt):
+                Assert.True(isWorking, "The node learns of the work before it starts");
+                starts.Add((attempt.Item, now.TotalSeconds));
+                running.Enqueue(attempt, now + TimeSpan.FromSeconds(attempt.Item.Value.Seconds));
+                break;
+            case OutboxEffect<Work>.SetWorking(var value): isWorking = value; break;
+            case OutboxEffect<Work>.SetAlarm(var message): alarm = message; break;
+        }
     }
 
     /// <param name="Seconds">The duration of each attempt.</param>
