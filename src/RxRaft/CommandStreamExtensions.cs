@@ -9,9 +9,9 @@ public static class CommandStreamExtensions
     internal const int DefaultBufferSize = 65_536;
 
     /// <summary>
-    /// Proposes commands without waiting for each result. They are applied in the order given, each once, through retries, overload and
-    /// changes of the leader. Commands of other callers may be applied between them. To continue after a failure, a cancellation or a
-    /// restart, use <c>ProposeStream</c> instead.
+    /// Proposes commands without waiting for each result. They are applied in the order given, each once, through retries, overload,
+    /// changes of the leader and outages. Commands of other callers may be applied between them. To continue after a failure, a
+    /// cancellation or a restart, use <c>ProposeStream</c> instead.
     /// </summary>
     /// <param name="commands">The commands, in their order. Each subscription to the results subscribes to them, and proposes them.</param>
     /// <param name="client">Proposes them. Results arrive where code after <c>await ProposeAsync</c> runs, or within <c>OnNext</c>.</param>
@@ -19,8 +19,9 @@ public static class CommandStreamExtensions
     /// <returns>
     /// One result for each command, in the same order, one at a time. After the last one it ends as <paramref name="commands"/> ended.
     /// It fails with a <see cref="CommandStreamException"/>, which says which commands were applied, if the state machine throws for a
-    /// command, a command is null, cannot be serialized or is rejected, the next result does not come within the request timeout, a
-    /// result is lost, the stream's session expires while a command is retried, or the node or client stops, also by disposal.
+    /// command, a command is null, cannot be serialized or is rejected, a result is lost, the stream's session expires while a command is
+    /// retried, or the node or client stops, also by disposal. It has no time limit: while the cluster cannot be reached, has no quorum or
+    /// is short of disk space, it waits. For a limit, add <c>Timeout</c>.
     /// </returns>
     /// <exception cref="ArgumentNullException">An argument is null.</exception>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="bufferSize"/> is not above 0.</exception>
@@ -29,8 +30,8 @@ public static class CommandStreamExtensions
     /// No matter how the stream ends, even by unsubscribing, the applied commands are its first ones, without a gap. Up to 2,048 commands
     /// (1,024 at a remote client) or 4 MiB are in flight at a time. When the buffer is full too, <paramref name="commands"/> is blocked
     /// in <c>OnNext</c> until there is room. Where it cannot wait, the stream fails after the commands that it has accepted: in virtual
-    /// time, in a browser, within the observer of the results, before a
-    /// hosted node has started, with your own implementation of the client, and after a minute without a result.
+    /// time, in a browser, within the observer of the results, before a hosted node has started, with your own implementation of the
+    /// client, and when the observer of the results has not returned for a minute.
     /// </para>
     /// <para>
     /// §6.3. The stream has a session of its own, in which the cluster applies a command only after the one before it. If the session
@@ -48,9 +49,9 @@ public static class CommandStreamExtensions
     }
 
     /// <summary>
-    /// Proposes commands without waiting for each result. They are applied in the order given, each once, through retries, overload and
-    /// changes of the leader. Commands of other callers may be applied between them. To continue after a failure, a cancellation or a
-    /// restart, use <c>ProposeStream</c> instead.
+    /// Proposes commands without waiting for each result. They are applied in the order given, each once, through retries, overload,
+    /// changes of the leader and outages. Commands of other callers may be applied between them. To continue after a failure, a
+    /// cancellation or a restart, use <c>ProposeStream</c> instead.
     /// </summary>
     /// <param name="commands">The commands, in their order. Each enumeration of the results enumerates them, and proposes them.</param>
     /// <param name="client">Any node, or a remote client.</param>

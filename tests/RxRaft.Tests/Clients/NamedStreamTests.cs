@@ -61,13 +61,13 @@ public sealed class NamedStreamTests : IDisposable
     }
 
     [Fact]
-    public void Retry_continues_exactly_after_a_timeout_behind_stalled_disks()
+    public void Retry_continues_exactly_after_a_timeout_of_the_caller_behind_stalled_disks()
     {
         Start();
         cluster.Schedule(50 * Millisecond, () => SlowDownDisks(2.5 * Second));
         cluster.Schedule(Second, () => SlowDownDisks(TimeSpan.Zero));
 
-        var resultCount = Run(Import(Leader).Retry(5));
+        var resultCount = Run(Import(Leader).Timeout(2 * Second, scheduler).Retry(5));
 
         Assert.InRange(resultCount, 1, Rows - 1);
         AssertImported();

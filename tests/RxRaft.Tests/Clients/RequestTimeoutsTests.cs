@@ -1,5 +1,4 @@
 using System.Reactive.Concurrency;
-using System.Reactive.Subjects;
 using System.Threading;
 using System.Threading.Tasks;
 
@@ -84,25 +83,6 @@ public sealed class RequestTimeoutsTests
         Assert.Equal(2, cluster.GetResult(later));
         cluster.AdvanceBy(1_000);
         Assert.Equal(["a", "c"], ThreeNodeCluster.GetAppliedCommands(node));
-    }
-
-    [Fact]
-    public void Stream_times_out_only_while_it_waits_for_a_result_and_says_how_many_commands_are_uncertain()
-    {
-        var (node, commands, ended) = (cluster.Follower, new Subject<string>(), new TaskCompletionSource());
-        using var stream = commands.ProposeTo(node).Subscribe(_ => { }, ended.SetException);
-        commands.OnNext("a");
-        cluster.AdvanceBy(11_000);
-        cluster.Isolate(node);
-
-        commands.OnNext("b");
-        commands.OnNext("c");
-
-        cluster.AdvanceBy(9_999);
-        Assert.False(ended.Task.IsCompleted);
-        var failure = cluster.GetException<CommandStreamException>(ended.Task, seconds: 0.26);
-        Assert.Equal((1, 2), (failure.AppliedCount, failure.UncertainCount));
-        Assert.Contains("timed out", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]

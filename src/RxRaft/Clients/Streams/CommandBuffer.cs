@@ -7,11 +7,12 @@ namespace RxRaft;
 /// <summary>Keeps the commands that an observable pushes, until their stream reads them. It is enumerated once. Thread-safe.</summary>
 /// <param name="capacity">The number of commands that may wait.</param>
 /// <param name="canBlock">Whether the current thread may wait for room. If not, a full buffer ends the stream.</param>
+/// <param name="isObserving">Whether the observer of the results is running. Only then can it wait for the source.</param>
 /// <remarks>A channel of .NET would continue a waiting reader on the thread pool, out of virtual time.</remarks>
-internal sealed class CommandBuffer<TCommand>(int capacity, Func<bool> canBlock)
+internal sealed class CommandBuffer<TCommand>(int capacity, Func<bool> canBlock, Func<bool> isObserving)
     : IObserver<TCommand>, IAsyncEnumerable<TCommand>, IAsyncEnumerator<TCommand>
 {
-    /// <summary>Ends a deadlock between the source and the observer of the results, if no result is delivered for this long.</summary>
+    /// <summary>Ends a deadlock between the source and the observer of the results, if that has not returned for this long.</summary>
     public TimeSpan MaxWait { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>The reader takes this many commands at a time, so that it seldom competes with the source for the lock.</summary>
@@ -104,11 +105,12 @@ internal sealed class CommandBuffer<TCommand>(int capacity, Func<bool> canBlock)
 
         waitingSourceCount++;
         hasDeliveredResult = false;
+        var wasObserving = isObserving();       // otherwise the stream waits for the cluster, and so does the source
         var wasWoken = Monitor.Wait(gate, MaxWait);
         waitingSourceCount--;
-        if (wasWoken || hasDeliveredResult || hasEnded) return;
+        if (wasWoken || !wasObserving || hasDeliveredResult || hasEnded) return;
 
-        EndWithOverflow("no result was delivered for a minute. If the observer of the results emits commands, as through Merge, it has "
+        EndWithOverflow("the observer of the results has not returned for a minute. If it emits commands, as through Merge, it has "
             + "waited for the lock of the blocked source: raise bufferSize, or use an IAsyncEnumerable");
     }
 

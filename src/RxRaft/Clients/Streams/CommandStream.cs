@@ -8,7 +8,8 @@ namespace RxRaft;
 /// <summary>One run of a stream: proposes the commands of a source without waiting for each, and enumerates the results.</summary>
 /// <remarks>
 /// The stream has an ordered session to itself (<see cref="Payload.OpenSession.IsOrdered"/>). So the order is kept where commands are
-/// applied, whatever happens here or in the network, and no other caller waits for a gap of this stream.
+/// applied, whatever happens here or in the network, and no other caller waits for a gap of this stream. Only single attempts have a
+/// deadline: a stream that gave up in an outage would leave its last commands in doubt, and a live source cannot be started again.
 /// </remarks>
 internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResult>
 {
@@ -26,7 +27,6 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
     private Exception? invalidCommand;      // why the command after the window cannot be proposed
     private Exception? lostResult;          // no later result is delivered, because it would be taken for the lost one
     private long appliedCount;
-    private long deadline;                  // of the next result
     private bool isDisposed;
 
     /// <param name="streams">What the streams of a node or remote client share.</param>
@@ -60,7 +60,6 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
             cancellationToken.ThrowIfCancellationRequested();
             if (name.IsSome && session is null && earlierSession is null) session = await GetSession().ContinueInline();
 
-            deadline = requests.CreateDeadline();
             var failures = 0;
             while (HasMoreCommands || !window.IsEmpty)
             {
@@ -80,7 +79,7 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
                 }
 
                 requests.ThrowIfClosed(cancellationToken);
-                if (window.CanSend) window.Send(session ??= await GetSession().ContinueInline(), deadline);
+                if (window.CanSend) window.Send(session ??= await GetSession().ContinueInline());
                 else if (!TryReadCommand()) await changed.Wait().ConfigureAwait(false);
             }
         }
@@ -123,7 +122,6 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
         lostResult ??= outcome.ToException();
         window.RemoveOldest();
         appliedCount++;
-        deadline = requests.CreateDeadline();
     }
 
     /// <returns>False if nothing has changed, because the window is full or the source has no command at the moment.</returns>
@@ -138,7 +136,6 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
 
     private void Add(TCommand command)
     {
-        if (window.IsEmpty) deadline = requests.CreateDeadline();       // the wait for the source does not count
         if (window.IsEmpty && session?.IsUsable(streams.Channel.CoarseTime) == false) LeaveSession();
         try
         {
@@ -157,14 +154,14 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
     {
         // A claim needs a session that is newer than those of all earlier runs.
         var idle = name.IsNone ? FindIdleSession() : null;
-        var next = idle ?? await streams.OpenSession(cancellationToken).ContinueInline();
+        var next = idle ?? await streams.OpenSessionForRun(cancellationToken).ContinueInline();
 
         // A restored cluster may have lost the first commands, and the next one would leave a gap.
         if (earlierSession is not null && earlierSession.ClusterIdentity != next.ClusterIdentity) throw CreateExpired(earlierSession);
         if (name.Case is not StreamName(var text)) return next;
 
         var claim = new Payload.ClaimStream(text, next.Id) { Previous = earlierSession?.Id ?? SessionId.None };
-        var count = await streams.Claim(claim, next, cancellationToken).ContinueInline();
+        var count = await streams.ClaimForRun(claim, next, cancellationToken).ContinueInline();
         if (earlierSession is null) source.Start = count;
         else if (count != source.Start + appliedCount) throw CreateExpired(earlierSession);
         return next;
@@ -201,14 +198,13 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
             LeaveSession();
             streams.IdleSessions.Clear();       // the others were idle for longer
         }
-        else if (!outcome.IsRetryable)
+        else if (!CommandStreams<TCommand, TResult>.IsTemporary(outcome))
         {
             throw outcome.ToException();
         }
 
         // The first attempt may only have come too early. Now the commands before it are applied, so a pause would not help.
-        requests.ThrowIfPassed(deadline);
-        return earlierFailures == 0 ? Task.CompletedTask : requests.WaitBeforeRetry(deadline, earlierFailures, cancellationToken);
+        return earlierFailures == 0 ? Task.CompletedTask : requests.Pause(requests.CreateDeadline(), earlierFailures, cancellationToken);
     }
 
     private CommandStreamException CreateException(Exception cause)

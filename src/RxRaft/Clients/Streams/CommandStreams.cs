@@ -35,13 +35,17 @@ internal sealed class CommandStreams<TCommand, TResult>(
     /// <summary>Removes a named stream with its count, and ends its current run.</summary>
     public Task Forget(string name, CancellationToken cancellationToken) => Forget(CheckName(name), cancellationToken);
 
-    /// <summary>Opens an ordered session, with retries.</summary>
-    public Task<ClientSession> OpenSession(CancellationToken cancellationToken) =>
-        channel.Requests.Repeat(end => channel.OpenSession(isOrdered: true, end, cancellationToken), cancellationToken);
+    /// <summary>Opens an ordered session. It waits through an outage.</summary>
+    public Task<ClientSession> OpenSessionForRun(CancellationToken cancellationToken) =>
+        RepeatWithoutLimit(end => channel.OpenSession(isOrdered: true, end, cancellationToken), cancellationToken);
 
-    /// <summary>Claims a stream, with retries, and returns the number of its applied commands.</summary>
-    public Task<long> Claim(Payload.ClaimStream claim, ClientSession session, CancellationToken cancellationToken) =>
-        channel.Requests.Repeat(end => channel.ClaimStream(claim, session.ClusterIdentity, end, cancellationToken), cancellationToken);
+    /// <summary>Claims a stream, and returns the number of its applied commands. It waits through an outage.</summary>
+    public Task<long> ClaimForRun(Payload.ClaimStream claim, ClientSession session, CancellationToken cancellationToken) =>
+        RepeatWithoutLimit(end => channel.ClaimStream(claim, session.ClusterIdentity, end, cancellationToken), cancellationToken);
+
+    /// <summary>Returns whether a stream waits and tries again. A cluster without space is an outage too, and has an alarm.</summary>
+    public static bool IsTemporary<T>(RequestOutcome<T> outcome) =>
+        outcome.IsRetryable || outcome is RequestOutcome<T>.Rejected(RejectionCause.LowDiskSpace or RejectionCause.LogFull, _);
 
     public static StreamName CheckName(string name)
     {
@@ -59,8 +63,25 @@ internal sealed class CommandStreams<TCommand, TResult>(
 
     private async Task ClaimAndForget(StreamName name, CancellationToken cancellationToken)
     {
-        var session = await OpenSession(cancellationToken).ContinueInline();
-        await Claim(new(name.Text, session.Id) { Forgets = true }, session, cancellationToken).ContinueInline();
+        var requests = channel.Requests;
+        var session = await requests
+            .Repeat(end => channel.OpenSession(isOrdered: true, end, cancellationToken), cancellationToken).ContinueInline();
+        var claim = new Payload.ClaimStream(name.Text, session.Id) { Forgets = true };
+        await requests
+            .Repeat(end => channel.ClaimStream(claim, session.ClusterIdentity, end, cancellationToken), cancellationToken).ContinueInline();
+    }
+
+    private async Task<T> RepeatWithoutLimit<T>(Func<long, Task<RequestOutcome<T>>> attempt, CancellationToken cancellationToken)
+    {
+        var requests = channel.Requests;
+        for (var failures = 1; ; failures++)
+        {
+            requests.ThrowIfClosed(cancellationToken);
+            var outcome = await attempt(requests.CreateDeadline()).ContinueInline();
+            if (!IsTemporary(outcome)) return outcome.GetResult();
+
+            await requests.Pause(requests.CreateDeadline(), failures, cancellationToken).ContinueInline();
+        }
     }
 
     private Results CreateResults(Option<StreamName> name, Func<long, IAsyncEnumerable<TCommand>> getCommands) =>

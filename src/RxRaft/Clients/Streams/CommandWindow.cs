@@ -39,12 +39,11 @@ internal sealed class CommandWindow<TCommand, TResult>(ICommandChannel<TCommand,
 
     /// <summary>Starts an attempt of the first command that has none.</summary>
     /// <param name="session">An ordered session.</param>
-    /// <param name="oldestDeadline">The deadline of the oldest command. A later command can time out only once it is the oldest.</param>
-    public void Send(ClientSession session, long oldestDeadline)
+    public void Send(ClientSession session)
     {
         var command = unsent.Dequeue();
         command.Session = session;
-        command.Deadline = sent.Count == 0 ? oldestDeadline : channel.Requests.CreateDeadline();
+        command.Deadline = channel.Requests.CreateDeadline();
         command.CancellationToken = attempts.Token;
         command.GetOrCreateRequest();       // here, because the channel may delay an attempt, and the next one would get this number
         command.BeginAttempt();

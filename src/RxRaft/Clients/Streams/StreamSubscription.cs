@@ -54,7 +54,8 @@ internal sealed class StreamSubscription<TCommand, TResult>(
         }
     }
 
-    private CommandBuffer<TCommand> CreateBuffer() => new(bufferSize, () => canBlock() && observingThread != Thread.CurrentThread);
+    private CommandBuffer<TCommand> CreateBuffer() =>
+        new(bufferSize, () => canBlock() && observingThread != Thread.CurrentThread, isObserving: () => observingThread is not null);
 
     /// <remarks>
     /// It catches the exceptions of the observer itself. A guard around the stream could not end it while a synchronous source is
