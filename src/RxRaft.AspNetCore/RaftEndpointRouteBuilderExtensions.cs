@@ -8,6 +8,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using RxRaft;
 using RxRaft.AspNetCore;
+using RxRaft.Client;
 
 namespace Microsoft.AspNetCore.Builder;
 
@@ -156,6 +157,10 @@ public static class RaftEndpointRouteBuilderExtensions
     /// If <paramref name="applied"/> throws, or its data cannot be serialized, the error is logged and a reset is sent instead. If
     /// <paramref name="reset"/> fails, or the feed has too many subscribers, that is logged and the browser tries again after 5 s.
     /// </para>
+    /// <para>
+    /// After <c>AddRaftClient</c>, all callers share one subscription and one copy of the state. The first reset may then be up to a minute
+    /// old, and is followed at once by the commands since.
+    /// </para>
     /// </remarks>
     public static IEndpointConventionBuilder MapRaftFeed<TState, TCommand, TResult>(
         this IEndpointRouteBuilder app, [StringSyntax("Route")] string pattern, Func<TState, HttpContext, object?> reset,
@@ -168,10 +173,15 @@ public static class RaftEndpointRouteBuilderExtensions
                 $"MapRaftFeed needs an IRaftClient<{typeof(TState).Name}, {typeof(TCommand).Name}, {typeof(TResult).Name}>: "
                 + "call builder.Services.AddRaft or AddRaftClient with that state machine");
 
-        return app.MapRaftFeed(pattern, Read, reset, applied);
+        return MapFeed(app, pattern, Read, reset, applied);
 
-        IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> Read(HttpContext http, FeedPosition? after, CancellationToken end) =>
-            http.RequestServices.GetRequiredService<IRaftClient<TState, TCommand, TResult>>().ReadChangesAsync(after, true, end);
+        // At a node, all subscribers already share the state and the window.
+        IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> Read(HttpContext http, FeedStart start, CancellationToken end) =>
+            http.RequestServices.GetRequiredService<IRaftClient<TState, TCommand, TResult>>() switch
+            {
+                RemoteClient<TState, TCommand, TResult> remote => remote.SharedFeed.ReadAsync(start.Position, start.Skips, end),
+                var client => client.ReadChangesAsync(start.After, allowReset: true, end),
+            };
     }
 
     /// <summary>Serves any feed as server-sent events, for example one that a remote client lets the nodes filter.</summary>
@@ -188,13 +198,8 @@ public static class RaftEndpointRouteBuilderExtensions
         Func<TState, HttpContext, object?> reset, Func<FeedItem<TState, TCommand, TResult>.Applied, HttpContext, object?> applied)
     {
         ArgumentNullException.ThrowIfNull(app);
-        ArgumentNullException.ThrowIfNull(pattern);
         ArgumentNullException.ThrowIfNull(read);
-        ArgumentNullException.ThrowIfNull(reset);
-        ArgumentNullException.ThrowIfNull(applied);
-        var time = app.ServiceProvider.GetService<TimeProvider>() ?? TimeProvider.System;
-        var log = new FeedLog(app.ServiceProvider.GetRequiredService<ILogger<FeedLog>>(), time, pattern);
-        return app.MapGet(pattern, new FeedEndpoint<TState, TCommand, TResult>(time, log, read, reset, applied).ServeAsync);
+        return MapFeed(app, pattern, (http, start, end) => read(http, start.After, end), reset, applied);
     }
 
     /// <summary>Answers with problem details (RFC 9457) when a later part of the pipeline lets a failed Raft request escape.</summary>
@@ -210,6 +215,19 @@ public static class RaftEndpointRouteBuilderExtensions
         ArgumentNullException.ThrowIfNull(app);
         var logger = app.ApplicationServices.GetRequiredService<ILoggerFactory>().CreateLogger("RxRaft.AspNetCore");
         return app.Use(next => new RequestProblems(next, logger).InvokeAsync);
+    }
+
+    private static IEndpointConventionBuilder MapFeed<TState, TCommand, TResult>(
+        IEndpointRouteBuilder app, string pattern,
+        Func<HttpContext, FeedStart, CancellationToken, IAsyncEnumerable<FeedItem<TState, TCommand, TResult>>> read,
+        Func<TState, HttpContext, object?> reset, Func<FeedItem<TState, TCommand, TResult>.Applied, HttpContext, object?> applied)
+    {
+        ArgumentNullException.ThrowIfNull(pattern);
+        ArgumentNullException.ThrowIfNull(reset);
+        ArgumentNullException.ThrowIfNull(applied);
+        var time = app.ServiceProvider.GetService<TimeProvider>() ?? TimeProvider.System;
+        var log = new FeedLog(app.ServiceProvider.GetRequiredService<ILogger<FeedLog>>(), time, pattern);
+        return app.MapGet(pattern, new FeedEndpoint<TState, TCommand, TResult>(time, log, read, reset, applied).ServeAsync);
     }
 
     private static RaftOperations GetOperations(IEndpointRouteBuilder app, string method) =>

@@ -69,6 +69,7 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IRaftClient<TState
         client = new(channel);
         streams = new(channel);
         feed = new(sender, stateMachine);
+        SharedFeed = new(feed, sender);
     }
 
     /// <summary>The node to which requests go at the moment: the leader if it can be reached. Null while none is connected.</summary>
@@ -96,6 +97,9 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IRaftClient<TState
     bool IStreamContext.CanBlock => sender.Network.Workers.IsConcurrent;
 
     internal RequestSender Sender => sender;
+
+    /// <summary>The feed for all pages of a web server.</summary>
+    internal SharedFeed<TState, TCommand, TResult> SharedFeed { get; }
 
     /// <summary>Creates a client of a part of the same cluster. Keep it, because each one opens a session.</summary>
     /// <param name="part">That of the nodes, in any version.</param>

@@ -13,6 +13,7 @@ public sealed class Relay : IDisposable
     private readonly TcpListener listener = new(IPAddress.Loopback, 0);
     private readonly CancellationTokenSource stopping = new();
     private int accepted;
+    private long returnedBytes;
     private volatile int lastBroken;
 
     public Relay(IPEndPoint target)
@@ -30,6 +31,9 @@ public sealed class Relay : IDisposable
     public IPEndPoint Target { get; set; }
 
     public int AcceptedConnections => Volatile.Read(ref accepted);
+
+    /// <summary>All that the target has sent.</summary>
+    public long ReturnedBytes => Interlocked.Read(ref returnedBytes);
 
     /// <summary>The delay of each write towards the target.</summary>
     public TimeSpan Delay { get; set; }
@@ -108,6 +112,7 @@ public sealed class Relay : IDisposable
             var buffer = new byte[BytesPerSecond > 0 ? BytesPerSecond / 50 : 64 << 10];
             while (await from.GetStream().ReadAsync(buffer, cancellationToken) is > 0 and var count)
             {
+                if (to == near) Interlocked.Add(ref returnedBytes, count);
                 foreach (var part in buffer[..count].Chunk(number == 1 ? BytesPerWrite : count))
                 {
                     if ((to == far ? Delay : ReturnDelay) is { Ticks: > 0 } delay) await Observable.Timer(delay);

@@ -13,7 +13,7 @@ namespace RxRaft.AspNetCore;
 /// <summary>Serves a feed as server-sent events. It reads the next item only when the connection has room, so it queues nothing.</summary>
 internal sealed class FeedEndpoint<TState, TCommand, TResult>(
     TimeProvider time, FeedLog log,
-    Func<HttpContext, FeedPosition?, CancellationToken, IAsyncEnumerable<FeedItem<TState, TCommand, TResult>>> read,
+    Func<HttpContext, FeedStart, CancellationToken, IAsyncEnumerable<FeedItem<TState, TCommand, TResult>>> read,
     Func<TState, HttpContext, object?> projectReset, Func<FeedItem<TState, TCommand, TResult>.Applied, HttpContext, object?> projectApplied)
 {
     /// <summary>A node that is cut off sends no marks. The browser then reconnects, and a load balancer can choose another node.</summary>
@@ -35,8 +35,8 @@ internal sealed class FeedEndpoint<TState, TCommand, TResult>(
         {
             events.Start();
             await events.FlushAsync(end.Token).ConfigureAwait(false);
-            for (var after = FindPosition(http.Request); await ForwardAsync(http, after, events, end).ConfigureAwait(false);)
-                after = null;
+            FeedStart? next = new(FindPosition(http.Request));
+            while (next is { } start) next = await ForwardAsync(http, start, events, end).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (end.IsCancellationRequested)
         {
@@ -60,10 +60,11 @@ internal sealed class FeedEndpoint<TState, TCommand, TResult>(
             ? position
             : null;
 
-    /// <returns>True if the browser needs a reset; false if the feed has ended.</returns>
-    private async Task<bool> ForwardAsync(HttpContext http, FeedPosition? after, EventWriter events, CancellationTokenSource end)
+    /// <returns>Where to begin again if the browser needs a reset; null if the feed has ended.</returns>
+    private async Task<FeedStart?> ForwardAsync(HttpContext http, FeedStart start, EventWriter events, CancellationTokenSource end)
     {
-        var items = read(http, after, end.Token).GetAsyncEnumerator(end.Token);
+        var after = start.After;
+        var items = read(http, start, end.Token).GetAsyncEnumerator(end.Token);
         await using var disposal = items.ConfigureAwait(false);
         try
         {
@@ -74,7 +75,7 @@ internal sealed class FeedEndpoint<TState, TCommand, TResult>(
                 var hasItem = next.IsCompleted
                     ? await next.ConfigureAwait(false)
                     : await FlushAndWaitAsync(next.AsTask(), events, time, end).ConfigureAwait(false);
-                if (!hasItem) return false;
+                if (!hasItem) return null;
                 if (Write(items.Current, http, events) is { } failure) return Recover(failure, after, events);
 
                 after = items.Current.Position;
@@ -88,18 +89,18 @@ internal sealed class FeedEndpoint<TState, TCommand, TResult>(
     }
 
     /// <summary>Handles an item that would fail again after each reconnection. A reset skips it, and contains its effect.</summary>
-    /// <returns>False if no reset can help, because the item was the first reset.</returns>
-    private bool Recover(Exception failure, FeedPosition? after, EventWriter events)
+    /// <returns>Null if no reset can help, because the item was the first reset.</returns>
+    private FeedStart? Recover(Exception failure, FeedPosition? after, EventWriter events)
     {
         if (after is { } position)
         {
             log.OnEventFailed(position, failure);
-            return true;
+            return new(position, Skips: true);
         }
 
         log.OnResetFailed(failure);
         events.DelayReconnection();
-        return false;
+        return null;
     }
 
     private static async ValueTask<bool> FlushAndWaitAsync(

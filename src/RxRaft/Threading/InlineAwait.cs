@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using System.Runtime.CompilerServices;
 using System.Threading;
 using System.Threading.Tasks;
@@ -47,4 +48,8 @@ internal static class InlineAwaitExtensions
     public static InlineAwait ContinueInline(this Task task) => new(task);
 
     public static InlineAwait<T> ContinueInline<T>(this Task<T> task) => new(task);
+
+    /// <summary>Only for async iterators. Unlike a task, they run such a continuation inline also in a synchronization context.</summary>
+    public static ConfiguredCancelableAsyncEnumerable<T> ContinueInline<T>(this IAsyncEnumerable<T> iterator) =>
+        iterator.ConfigureAwait(false);
 }
