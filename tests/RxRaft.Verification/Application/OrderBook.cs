@@ -9,25 +9,30 @@ namespace RxRaft.Verification.Application;
 /// <param name="Lines">The number of imported lines of each file.</param>
 /// <param name="Reminders">The earliest first.</param>
 /// <param name="Mistake">The first command that should never have been applied; empty if there is none.</param>
+/// <param name="Poll">The time of a timer that sets itself to "now"; null if there is none.</param>
 internal sealed record Book(
     long Count, ImmutableDictionary<long, long> Placed, ImmutableDictionary<string, long> Lines, ImmutableList<Reminder> Reminders,
-    Outbox<long> Mails, string Mistake);
+    Outbox<long> Mails, string Mistake, TimeSpan? Poll = null, long Polls = 0);
 
 internal sealed record Reminder(long Order, TimeSpan At, DateTimeOffset Date);
 
 [JsonDerivedType(typeof(Place), "place")]
 [JsonDerivedType(typeof(Import), "import")]
 [JsonDerivedType(typeof(Remind), "remind")]
+[JsonDerivedType(typeof(Poll), "poll")]
 [JsonDerivedType(typeof(MarkSent), "sent")]
 internal abstract record BookCommand
 {
     /// <summary>Returns the number of orders.</summary>
-    public sealed record Place(long Order, bool HasMail, bool HasReminder) : BookCommand;
+    /// <param name="Polls">Whether <see cref="Book.Poll"/> runs from now on.</param>
+    public sealed record Place(long Order, bool HasMail, bool HasReminder, bool Polls) : BookCommand;
 
     /// <param name="Line">Counted from 0.</param>
     public sealed record Import(string File, long Line) : BookCommand;
 
     public sealed record Remind(long Order) : BookCommand;
+
+    public sealed record Poll : BookCommand;
 
     public sealed record MarkSent(string Key) : BookCommand;
 }
@@ -54,12 +59,8 @@ internal sealed class OrderBook(bool usesDates, Release? release) : JsonStateMac
         ? throw new ArgumentException("An item with the same key has already been added")
         : book with { Lines = book.Lines.SetItem("migrated", featureLevel) };
 
-    public override Option<Timer<BookCommand>> GetNextTimer(Book book) => book.Reminders.FirstOrDefault() switch
-    {
-        null => None,
-        var next when usesDates => At(next.Date, new BookCommand.Remind(next.Order)),
-        var next => At(next.At, new BookCommand.Remind(next.Order)),
-    };
+    public override Option<Timer<BookCommand>> GetNextTimer(Book book) =>
+        Earliest(GetNextReminder(book), book.Poll is { } time ? At(time, new BookCommand.Poll()) : None);
 
     public override (Book State, long Result) Apply(Book book, BookCommand command, ApplyContext context)
     {
@@ -70,11 +71,19 @@ internal sealed class OrderBook(bool usesDates, Release? release) : JsonStateMac
                 book with { Lines = book.Lines.SetItem(file, line + 1) },
             BookCommand.Import => Complain(book, $"{command} is out of order"),
             BookCommand.Remind(var order) => Remind(book, order, context),
+            BookCommand.Poll => book.Poll is null ? book : book with { Poll = context.ElapsedTime, Polls = book.Polls + 1 },
             BookCommand.MarkSent(var key) => book with { Mails = book.Mails.Remove(key) },
             _ => throw new ArgumentOutOfRangeException(nameof(command)),
         };
         return (next, next.Count);
     }
+
+    private Option<Timer<BookCommand>> GetNextReminder(Book book) => book.Reminders.FirstOrDefault() switch
+    {
+        null => None,
+        var next when usesDates => At(next.Date, new BookCommand.Remind(next.Order)),
+        var next => At(next.At, new BookCommand.Remind(next.Order)),
+    };
 
     private static Book Complain(Book book, string mistake) => book.Mistake == "" ? book with { Mistake = mistake } : book;
 
@@ -88,6 +97,7 @@ internal sealed class OrderBook(bool usesDates, Release? release) : JsonStateMac
         return book with
         {
             Count = book.Count + 1,
+            Poll = place.Polls ? book.Poll ?? context.ElapsedTime : null,
             Placed = book.Placed.SetItem(group, mask | bit),
             Reminders = place.HasReminder ? book.Reminders.Add(reminder) : book.Reminders,
             Mails = place.HasMail ? book.Mails.Add(place.Order, context, receiver: MailServers.GetReceiver(place.Order)) : book.Mails,

@@ -20,6 +20,7 @@ internal sealed class Orders
     private readonly OrderBook first, next;
     private readonly bool usesKeys, usesTimers, usesDates, usesMails;
     private long lastOrder;
+    private bool hasTimerLoop;
     private (long Order, TimeSpan Since, TimeSpan Until) nextReminder;
 
     public Orders(Shop shop)
@@ -38,8 +39,9 @@ internal sealed class Orders
         if (shop.Random.NextBool(0.3)) shop.ExpectProgress("streams continue", AddJob(1, ImportAsync), job => job.HasWaitedFor(10));
         if (shop.Random.NextBool(0.3)) shop.ExpectProgress("feeds continue", AddJob(1, FollowAsync), job => job.HasWaitedFor(10));
         if (usesMails) mails.AddRules(() => IsDeployed);
+        var timerLoop = new Trouble("timer sets itself to now", BeginTimerLoop) { CanLast = true, Alarms = [AlarmKind.TimerStuck] };
         if (usesTimers)
-            shop.Swarm.Eventually("timers fire", AreTimersOnTime, Shop.RecoveryLimit)
+            shop.Swarm.With(timerLoop).Eventually("timers fire", AreTimersOnTime, Shop.RecoveryLimit)
                 .HoldsOrIsReported("a late timer is reported", AreTimersOnTime, subject: "timer");
     }
 
@@ -56,6 +58,13 @@ internal sealed class Orders
 
         return services.AddSingleton(mails).AddRaft(configure, book).ServeClients(OrderBook.Summary)
             .AddOutbox<long, MailServers.Sender>(state => state.Mails, key => new BookCommand.MarkSent(key));
+    }
+
+    /// <remarks>The next order carries the change into the state.</remarks>
+    private void BeginTimerLoop(Incident incident)
+    {
+        hasTimerLoop = true;
+        incident.OnEnd(() => hasTimerLoop = false);
     }
 
     private IEnumerable<Job> AddJob(double pauseSeconds, Func<Job, CancellationToken, Task> work) =>
@@ -76,7 +85,8 @@ internal sealed class Orders
     {
         var client = services.GetRequiredService<IBookClient>();
         var order = ++lastOrder;
-        var command = new BookCommand.Place(order, HasMail: usesMails && order % 11 == 1, HasReminder: usesTimers && order % 13 == 1);
+        var command = new BookCommand.Place(
+            order, HasMail: usesMails && order % 11 == 1, HasReminder: usesTimers && order % 13 == 1, Polls: hasTimerLoop);
         var call = counts.Begin();
         var count = usesKeys && order % 5 == 0 ? await PlaceTwiceAsync(client, command) : await client.ProposeAsync(command);
         if (counts.OnResult(call, count) && command.HasMail) mails.Expect(order);
