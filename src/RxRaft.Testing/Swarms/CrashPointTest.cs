@@ -120,7 +120,7 @@ public sealed class CrashPointTest<TState, TCommand, TResult>(WorkloadDefinition
                 Limits = new Limits { SnapshotChunkBytes = 60, MaxInflightChunks = 2 },
             },
         };
-        return new(options, definition.StateMachine, new HistoricalScheduler(), definition.Model.StateComparer);
+        return new(options, definition.StateMachine, new HistoricalScheduler(), definition.NodeStateComparer);
     }
 
     private Workload<TState, TCommand, TResult> StartWorkload(

@@ -48,7 +48,7 @@ internal sealed class WorkloadSwarm<TState, TCommand, TResult>(WorkloadDefinitio
         var checksDeterminism = definition.ChecksDeterminism && DeterminismChecks.IsNeeded(definition.StateMachine);
         using var cluster = new StateMachineCluster<TState, TCommand, TResult>(
             plan.Options with { Step = AlgorithmFactory(), ChecksDeterminism = checksDeterminism },
-            plan.Faults.FeatureUpgrades ? versions.Old : stateMachine, new HistoricalScheduler(), definition.Model.StateComparer);
+            plan.Faults.FeatureUpgrades ? versions.Old : stateMachine, new HistoricalScheduler(), definition.NodeStateComparer);
         var getReasons = ReasonCounts.StartCounting(cluster.Cluster);
         var alarmCheck = new AlarmCheck(cluster.Cluster, plan);
         var leaseCheck = new LeaseCheck(cluster.Cluster);

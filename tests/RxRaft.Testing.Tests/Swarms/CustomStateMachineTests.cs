@@ -66,6 +66,18 @@ public sealed class CustomStateMachineTests
         Assert.False(comparer.Equals(state, same.SetItem("b", 3)));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Cache_that_the_state_machine_does_not_compare_needs_no_comparer(bool hasModel)
+    {
+        var workload = new WorkloadDefinition<CachedSum, int, long>(new CachingStateMachine(), (_, number, _) => number);
+        if (hasModel) workload = workload with { Model = new CachingStateMachine() };
+
+        Assert.Equal(Option<SimulationFailure>.None, new WorkloadSwarm<CachedSum, int, long>(workload).Run(1).Failure);
+        Assert.False(workload.NodeStateComparer.Equals(new(Sum: 1, Cache: 0), new(Sum: 2, Cache: 0)));
+    }
+
     [Fact]
     public void Comparer_of_references_is_reported_with_the_type_of_the_state()
     {
@@ -127,6 +139,23 @@ public sealed class CustomStateMachineTests
 
         public override (long State, long Result) Apply(long state, int command, ApplyContext context) =>
             (state + command, state + command);
+    }
+
+    private sealed record CachedSum(long Sum, int Cache);
+
+    /// <summary>Its cache differs between the nodes.</summary>
+    private sealed class CachingStateMachine : JsonStateMachine<CachedSum, int, long>, ISequentialModel<CachedSum, int, long>
+    {
+        private int calls;
+
+        public override CachedSum InitialState => new(0, 0);
+
+        public override object GetComparedValue(CachedSum state) => state.Sum;
+
+        public override (CachedSum State, long Result) Apply(CachedSum state, int command, ApplyContext context) =>
+            (new(state.Sum + command, ++calls), state.Sum + command);
+
+        public (CachedSum State, long Result) Apply(CachedSum state, int command) => (new(state.Sum + command, 0), state.Sum + command);
     }
 
     /// <summary>Expects that each command replaces the sum.</summary>

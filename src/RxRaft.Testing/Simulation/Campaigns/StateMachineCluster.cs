@@ -29,7 +29,7 @@ internal class StateMachineCluster<TState, TCommand, TResult> : IDisposable
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(stateMachine);
         serializer = stateMachine.StateSerializer;
-        this.stateComparer = stateComparer ?? ValueComparer<TState>.Default;
+        this.stateComparer = stateComparer ?? new StateComparer<TState>(stateMachine.GetComparedValue);
         Cluster = new SimulatedCluster(options.WithStateMachine(stateMachine), scheduler);
         Cluster.Events.OfType<SimulationEvent.Started>().Subscribe(started => ObserveAppliedStates(started.Node));
     }

@@ -31,9 +31,13 @@ public sealed record WorkloadDefinition<TState, TCommand, TResult>(
         init => model = value;
     }
 
-    /// <summary>Compares states. By default by value, as nodes do, so that collections need no comparer.</summary>
+    /// <summary>Compares states. By default as nodes do: by value, and only what <c>GetComparedValue</c> selects.</summary>
     /// <remarks>Not used if <see cref="Model"/> is set: it has its own.</remarks>
-    public IEqualityComparer<TState> StateComparer { get; init; } = ValueComparer<TState>.Default;
+    public IEqualityComparer<TState> StateComparer
+    {
+        get => field ?? new StateComparer<TState>(StateMachine.GetComparedValue);
+        init;
+    }
 
     /// <summary>
     /// Returns, for a command that only reads, the query that computes its result from a state; none for other commands.
@@ -49,6 +53,11 @@ public sealed record WorkloadDefinition<TState, TCommand, TResult>(
 
     /// <inheritdoc cref="SimulatedClusterOptions.ChecksDeterminism"/>
     public bool ChecksDeterminism { get; init; } = true;
+
+    /// <summary>Compares the states of nodes. A model that has no comparer of its own does not know what the nodes leave out.</summary>
+    internal IEqualityComparer<TState> NodeStateComparer => Model.StateComparer is var own && own != ValueComparer<TState>.Default
+        ? own
+        : new StateComparer<TState>(StateMachine.GetComparedValue);
 
     private sealed class StateMachineModel(
         IStateMachine<TState, TCommand, TResult> stateMachine, IEqualityComparer<TState> stateComparer)
