@@ -15,8 +15,14 @@ internal sealed class Caller(Site site, SwarmProcess process, RequestSource sour
     private Task? last;
     private TimeSpan sentAt, waitingSince;
     private int start;
+    private bool hasSent;
 
     public SwarmProcess Process => process;
+
+    public RequestSource Source => source;
+
+    /// <summary>Whether it has sent a request, or would do so in one of the two releases.</summary>
+    public bool IsSelected => hasSent || (process.IsDeployed && process.HoldsInAnyRelease(source.IsTarget));
 
     public bool IsActive => process.IsServing && source.IsTarget(process);
 
@@ -53,6 +59,7 @@ internal sealed class Caller(Site site, SwarmProcess process, RequestSource sour
     public void Send()
     {
         sentAt = waitingSince = Now;
+        hasSent = true;
         pending.Add(process.CallAsync(source.Send));
     }
 

@@ -39,7 +39,9 @@ public sealed class Swarm
     /// <param name="seed">Any number.</param>
     /// <param name="configure">Describes the application and its rules. Called for each repetition, so create all fakes within it.</param>
     /// <exception cref="SwarmFailedException">A rule is broken. The message has the seed and a short story.</exception>
-    /// <exception cref="InvalidOperationException">The swarm has no nodes, or a registration has no node or client.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// The swarm has no nodes, a registration has no node or client, or <see cref="WithRequests"/> has selected no process.
+    /// </exception>
     public static void Run(ulong seed, Action<Swarm> configure)
     {
         var result = Evaluate(seed, configure);
@@ -50,7 +52,9 @@ public sealed class Swarm
     /// <param name="seed">Any number.</param>
     /// <param name="configure">As for <see cref="Run"/>.</param>
     /// <param name="trace">Gets each line of the <see cref="Transcript"/> and of the story; null for none.</param>
-    /// <exception cref="InvalidOperationException">The swarm has no nodes, or a registration has no node or client.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// The swarm has no nodes, a registration has no node or client, or <see cref="WithRequests"/> has selected no process.
+    /// </exception>
     public static SwarmResult Evaluate(ulong seed, Action<Swarm> configure, Action<string>? trace = null)
     {
         ArgumentNullException.ThrowIfNull(configure);
@@ -95,7 +99,7 @@ public sealed class Swarm
 
     /// <summary>Gives processes a caller, which sends a request each second unless it still waits for an answer.</summary>
     /// <param name="request">Gets a new scope of services. It may throw during troubles, but must succeed within 30 s afterwards.</param>
-    /// <param name="at">Selects the processes. By default all clients, or all nodes if there are no clients.</param>
+    /// <param name="at">Selects one process or more. By default all clients, or all nodes if there are no clients.</param>
     public Swarm WithRequests(Func<IServiceProvider, Task> request, Func<SwarmProcess, bool>? at = null)
     {
         ArgumentNullException.ThrowIfNull(request);

@@ -110,6 +110,17 @@ public sealed class SwarmProcess
             services.PostConfigure<RaftOptions>(options => options.Settings = options.Settings with { FeatureLevelLimit = limit });
     }
 
+    /// <summary>Tests a condition with each value of <see cref="HasNextRelease"/>, because not every seed has an upgrade.</summary>
+    internal bool HoldsInAnyRelease(Func<SwarmProcess, bool> condition)
+    {
+        if (condition(this)) return true;
+
+        HasNextRelease = !HasNextRelease;
+        var holdsInOther = condition(this);
+        HasNextRelease = !HasNextRelease;
+        return holdsInOther;
+    }
+
     internal void Supervise()
     {
         if (Cluster.Now >= killAt) Kill();

@@ -57,6 +57,7 @@ internal sealed class SwarmRun : IDisposable
         {
             run.Story.Fail(SwarmJudge.Safety, "the code of the test does not throw", $"{failure}");
         }
+        if (run.Story.Failures is [] && test.Omitted.IsEmpty) run.RequireCallers();
         var begun = run.Site.Incidents.ConvertAll(incident => incident.Plan);
         return new(run.Story, run.Schedule.Plan, begun, run.Now, run.Site.Cluster.EffectCount);
     }
@@ -102,6 +103,16 @@ internal sealed class SwarmRun : IDisposable
     /// <summary>All halts share one rule name, because another node may halt when troubles are left out.</summary>
     private static string GetRule(PropertyViolationException violation) =>
         violation is { InnerException: not null, Property: not VirtualProcess.ServiceHealth } ? "no node halts" : violation.Property;
+
+    /// <summary>At the end, because a selection may depend on what happens to the processes.</summary>
+    private void RequireCallers()
+    {
+        foreach (var (index, source) in Site.Swarm.Definition.Requests.Index())
+            if (!Site.Callers.Exists(caller => ReferenceEquals(caller.Source, source) && caller.IsSelected))
+                throw new InvalidOperationException(
+                    $"Call {index + 1} of {nameof(Swarm.WithRequests)} has sent no request, because its 'at' selects no process: "
+                    + $"let it select at least one of {string.Join(", ", Site.Deployed)}");
+    }
 
     private void PlayPhases()
     {

@@ -87,6 +87,15 @@ public sealed class SwarmTests
     public void Swarm_without_nodes_is_refused() => AssertRefused("call WithNodes", swarm => swarm.WithCounterClients(1));
 
     [Fact]
+    public void Requests_at_no_process_are_refused() => AssertRefused(
+        "Call 2 of WithRequests has sent no request",
+        swarm => swarm.WithCounter().WithRequests(IncrementAsync).WithRequests(IncrementAsync, at: process => !process.IsNode));
+
+    [Fact]
+    public void Requests_of_the_next_release_need_no_upgrade_in_every_seed() => Assert.Empty(
+        Swarm.Evaluate(seed: 1, swarm => swarm.WithCounter().WithRequests(IncrementAsync, at: one => one.HasNextRelease)).Failures);
+
+    [Fact]
     public void Async_function_is_refused() => Assert.Throws<ArgumentException>(() => Swarm.Run(seed: 1, async _ => await Task.Yield()));
 
     [Fact]
