@@ -25,7 +25,7 @@ internal sealed class SimulatedApplication : IProcessEnvironment, IDisposable
     {
         Process = new(deployment.Name, hosts.Executor, clock, isPaused);
         scheduler = Process.Bind(clock);
-        Clock = new(Process.Scheduler, () => hosts.SkippedTime + deployment.GetWallClockOffset());
+        Clock = new(Process.Scheduler, () => hosts.Cluster.SkippedTime + deployment.GetWallClockOffset());
         log = new(hosts.Cluster, Process, hosts.FailsOnExceptions);
 
         // Loggers are created here. The console logger has a thread, which does no harm.

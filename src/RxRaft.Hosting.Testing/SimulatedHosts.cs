@@ -18,9 +18,6 @@ internal sealed class SimulatedHosts(
 
     public ClientNetwork Network { get; } = new(cluster, neighbor);
 
-    /// <summary>The sum of all calls of <see cref="AdvanceDate"/>.</summary>
-    public TimeSpan SkippedTime { get; private set; }
-
     public CooperativeExecutor Executor { get; } =
         new((property, detail, cause) => new PropertyViolationException(property, detail, cluster.Now, cluster.Seed, cause));
 
@@ -49,7 +46,6 @@ internal sealed class SimulatedHosts(
 
     public void AdvanceDate(TimeSpan duration)
     {
-        SkippedTime += duration;
         foreach (var application in applications) application.Clock.ShortenLongWaits(duration);
     }
 

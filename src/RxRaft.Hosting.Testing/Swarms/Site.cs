@@ -77,10 +77,7 @@ internal sealed class Site : IDisposable
         foreach (var caller in Callers) caller.Tick();
     }
 
-    public void Dispose()
-    {
-        using (Swarm.Definition) Cluster.Dispose();
-    }
+    public void Dispose() => Cluster.Dispose();
 
     private SwarmProcess Find(string name) => Processes.Find(process => process.Name == name)!;
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using LanguageExt;
 
 namespace RxRaft.Testing;
 
@@ -49,21 +50,20 @@ internal sealed record SwarmCase(ulong Seed, Action<Swarm> Configure)
         return $"{heading} {cause}:\n{smallest.Story.Tell(failure.Rule)}";
     }
 
-    /// <summary>Leaves out all troubles, then each half, and so on, until no single one can go (Zeller and Hildebrandt, 2002).</summary>
+    /// <summary>Leaves out troubles until no single one can go. Many failures need none, so that is tried first.</summary>
     private RunOutcome Shrink(RunOutcome failing)
     {
-        var smallest = this;
-        for (var size = failing.Plan.Count; size > 0;)
-        {
-            var before = failing;
-            foreach (var group in before.Plan.Reverse().Chunk(size))
-            {
-                var candidate = smallest.Omit(group);
-                if (candidate.Reproduce() is { } outcome) (smallest, failing) = (candidate, outcome);
-            }
-            if (size > 1 || failing == before) size /= 2;
-        }
+        var all = failing.Plan.ToArray();
+        if (all is not [] && Test([]).IsNone) DeltaDebugging.Minimize(all, Test);
         return failing;
+
+        Option<PlannedTrouble[]> Test(PlannedTrouble[] kept)
+        {
+            if (Omit(all.Except(kept)).Reproduce() is not { } outcome) return Option<PlannedTrouble[]>.None;
+
+            failing = outcome;
+            return kept;
+        }
     }
 
     /// <returns>Null if the sought rule holds.</returns>

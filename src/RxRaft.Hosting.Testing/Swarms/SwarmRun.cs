@@ -89,7 +89,9 @@ internal sealed class SwarmRun : IDisposable
     /// <summary>Adds another cluster of the same application, with fakes of its own. It starts with the next tick.</summary>
     public Site AddStaging(SeededRandom random)
     {
-        var staging = Site.CreateStaging(Swarm.Create(test.Seed, test.Configure), random.NextUInt64());
+        var swarm = Swarm.Create(test.Seed, test.Configure);
+        Site.Swarm.Use(swarm.Definition);
+        var staging = Site.CreateStaging(swarm, random.NextUInt64());
         staging.Processes[0].HasNextRelease = Site.Members[0].HasNextRelease;
         sites.Add(staging);
         return staging;

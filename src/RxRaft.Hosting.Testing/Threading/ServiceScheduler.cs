@@ -7,45 +7,34 @@ namespace RxRaft.Testing;
 /// <summary>The scheduler that services inject. Unlike that of RxRaft's own code, it follows a date that the test moves.</summary>
 /// <param name="inner">That of the process.</param>
 /// <param name="getDateOffset">Returns by how much the date is ahead of that of the process.</param>
-internal sealed class ServiceScheduler(IScheduler inner, Func<TimeSpan> getDateOffset)
-    : IScheduler, ISchedulerPeriodic, IStopwatchProvider, IServiceProvider
+internal sealed class ServiceScheduler(IScheduler inner, Func<TimeSpan> getDateOffset) : SchedulerLayer(inner), ISchedulerPeriodic
 {
     /// <summary>Above the usual timeouts, such as the 100 s of an <c>HttpClient</c>. A new date must not fail a running request.</summary>
     private static readonly TimeSpan MaxShortWait = TimeSpan.FromMinutes(2);
 
     private readonly List<LongWait> longWaits = [];
 
-    public DateTimeOffset Now => inner.Now + getDateOffset();
-
-    public IDisposable Schedule<TState>(TState state, Func<IScheduler, TState, IDisposable> action) =>
-        inner.Schedule(state, (_, current) => action(this, current));
-
-    public IDisposable Schedule<TState>(TState state, TimeSpan dueTime, Func<IScheduler, TState, IDisposable> action)
-    {
-        if (dueTime <= MaxShortWait) return inner.Schedule(state, dueTime, (_, current) => action(this, current));
-
-        var wait = new LongWait(longWaits, inner, dueTime, () => action(this, state));
-        lock (longWaits) longWaits.Add(wait);
-        wait.Shorten(TimeSpan.Zero);
-        return wait;
-    }
-
-    public IDisposable Schedule<TState>(TState state, DateTimeOffset dueTime, Func<IScheduler, TState, IDisposable> action) =>
-        Schedule(state, dueTime - Now, action);
+    public override DateTimeOffset Now => Inner.Now + getDateOffset();
 
     /// <remarks>Without this, Rx would use a stopwatch, and add the time that was skipped to the next period.</remarks>
     public IDisposable SchedulePeriodic<TState>(TState state, TimeSpan period, Func<TState, TState> action) =>
         this.Schedule(state, period, (current, scheduleNext) => scheduleNext(action(current), period));
-
-    public IStopwatch StartStopwatch() => inner.StartStopwatch();
-
-    public object? GetService(Type serviceType) => serviceType.IsInstanceOfType(this) ? this : null;
 
     /// <summary>Waits that are over end at once, in the order in which they were due.</summary>
     public void ShortenLongWaits(TimeSpan duration)
     {
         lock (longWaits)
             foreach (var wait in longWaits.OrderBy(wait => wait.Remaining)) wait.Shorten(duration);
+    }
+
+    protected override IDisposable Enqueue(IWork work, TimeSpan? delay)
+    {
+        if (delay is not { } length || length <= MaxShortWait) return PassOn(work, delay);
+
+        var wait = new LongWait(longWaits, Inner, length, work.Run);
+        lock (longWaits) longWaits.Add(wait);
+        wait.Shorten(TimeSpan.Zero);
+        return wait;
     }
 
     private sealed class LongWait(List<LongWait> all, IScheduler scheduler, TimeSpan length, Func<IDisposable> action) : IDisposable

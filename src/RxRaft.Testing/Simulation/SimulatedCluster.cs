@@ -47,8 +47,9 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
         properties = new ClusterProperties(this) { OnViolation = ThrowInScheduler };
         determinism = new(properties);
         if (options.ChecksDeterminism) options = determinism.AddTo(options);
-        nodesById = NodeMap.From(Nodes.Select(id =>
-            (id, new SimulatedNode(id, options, scheduler, Network, random.Fork(), () => Now, PublishEvent, OnEffectStarting))).ToList());
+        nodesById = NodeMap.From(Nodes.Select(id => (id, new SimulatedNode(
+            id, options, scheduler, Network, random.Fork(), () => Now, () => scheduler.Now + SkippedTime, PublishEvent, OnEffectStarting)))
+            .ToList());
         Hosts = options.CreateHosts?.Invoke(this);
     }
 
@@ -238,7 +239,7 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(duration, TimeSpan.Zero);
         Hosts?.Settle();
-        foreach (var node in Nodes) nodesById[node].SkippedTime += duration;
+        SkippedTime += duration;
         Hosts?.AdvanceDate(duration);
     }
 
@@ -391,6 +392,9 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
 
     /// <summary>Null if the node does not run. Its host may.</summary>
     internal RaftNode? FindNode(NodeId node) => nodesById[node].Node;
+
+    /// <summary>The sum of all calls of <see cref="AdvanceDate"/>.</summary>
+    internal TimeSpan SkippedTime { get; private set; }
 
     internal DateTimeOffset GetWallClock(NodeId node) => nodesById[node].GetWallClock();
 

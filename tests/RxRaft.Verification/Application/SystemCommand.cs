@@ -1,7 +1,5 @@
-using System.Collections.Concurrent;
 using System.IO;
 using System.Linq;
-using System.Threading;
 
 namespace RxRaft.Verification.Application;
 
@@ -47,15 +45,7 @@ internal static class SystemCommand
         var report = new SystemReport();
         var hasFailed = false;
         var wanted = seeds.Seeds.TakeWhile(_ => !(stopsEarly && hasFailed));
-        var remaining = Partitioner.Create(wanted, EnumerablePartitionerOptions.NoBuffering);
-
-        // Not on the thread pool, which the simulated hosts need.
-        var threads = remaining.GetPartitions(input.Find(Threads).IfNone(Environment.ProcessorCount)).Select(share => new Thread(() =>
-        {
-            while (share.MoveNext()) RunSeed(share.Current);
-        })).ToList();
-        threads.ForEach(thread => thread.Start());
-        threads.ForEach(thread => thread.Join());
+        SeedThreads.ForEach(wanted, input.Find(Threads).IfNone(Environment.ProcessorCount), RunSeed);
         report.Write(output);
         return hasFailed ? ExitCode.Failure : ExitCode.Success;
 

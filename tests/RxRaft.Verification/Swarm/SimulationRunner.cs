@@ -1,7 +1,6 @@
 using System.Collections.Generic;
 using System.Linq;
 using System.Threading;
-using System.Threading.Tasks;
 
 namespace RxRaft.Verification;
 
@@ -29,25 +28,9 @@ internal sealed class SimulationRunner
     {
         ArgumentNullException.ThrowIfNull(runs);
         var (gate, start, summary) = (new Lock(), Clock.GetTimestamp(), SimulationSummary.Empty);
-        using var remainingRuns = runs.GetEnumerator();
-        var workers = Enumerable.Range(0, Math.Max(1, WorkerCount)).Select(_ => Task.Factory.StartNew(
-            ExecuteRuns, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)).ToArray();
-        Task.WaitAll(workers, CancellationToken.None);
+        var wanted = runs.TakeWhile(_ => !cancellationToken.IsCancellationRequested && Clock.GetElapsedTime(start) < TimeLimit);
+        SeedThreads.ForEach(wanted, WorkerCount, run => AddResult(run()));
         return summary with { Elapsed = Clock.GetElapsedTime(start) };
-
-        void ExecuteRuns()
-        {
-            while (GetNextRun().Case is Func<SimulationResult> run) AddResult(run());
-        }
-
-        Option<Func<SimulationResult>> GetNextRun()
-        {
-            lock (gate)
-            {
-                var isStopping = cancellationToken.IsCancellationRequested || Clock.GetElapsedTime(start) >= TimeLimit;
-                return !isStopping && remainingRuns.MoveNext() ? remainingRuns.Current : None;
-            }
-        }
 
         void AddResult(SimulationResult result)
         {

@@ -33,7 +33,7 @@ internal abstract class SchedulerLayer(IScheduler inner) : IScheduler, IStopwatc
 
     public virtual IStopwatch StartStopwatch() => inner.StartStopwatch();
 
-    public object? GetService(Type serviceType) => serviceType == typeof(IStopwatchProvider) ? this : null;
+    public object? GetService(Type serviceType) => serviceType.IsInstanceOfType(this) ? this : null;
 
     /// <param name="delay">Null for work without a timer.</param>
     protected abstract IDisposable Enqueue(IWork work, TimeSpan? delay);
