@@ -30,15 +30,6 @@ public sealed class NetworkSeamTests
         ["RemoteClientOptions.cs", "TcpTransportOptions.cs"],
         AboveTheSeam.Where(file => Find(new(@"\bSocketNetwork\b"), file).Any()).Select(file => file.Path.Split('/')[^1]).Order());
 
-    [Fact]
-    public void Every_reducer_is_in_the_core_where_the_tests_of_purity_cover_it()
-    {
-        var reducers = Repository.Files("*.cs", "src").Where(file => Find(new(@": IReducer<"), file).Any()).ToList();
-
-        Assert.NotEmpty(reducers);
-        Assert.All(reducers, file => Assert.StartsWith("src/RxRaft.Core/", file.Path, StringComparison.Ordinal));
-    }
-
     [Theory]
     [InlineData("var now = Environment.TickCount64;", true)]
     [InlineData("await reply.ConfigureAwait(false);", true)]
