@@ -51,7 +51,7 @@ internal sealed class LockClient(LockConnection connection, LeaseKeeper keeper, 
         var command = CreateRelease(lease);
         var timeout = releaseTimeout.GetToken();
         var firstTry = connection.Propose(command, timeout);
-        await ((Task)firstTry).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await WaitForEndAsync(firstTry).ConfigureAwait(false);
         if (firstTry.IsCompletedSuccessfully) grants.OnReleased(await firstTry.ConfigureAwait(false));
         else if (disposed.IsCancellationRequested) await WithdrawAsync(lease).ConfigureAwait(false);    // the connection may still be open
         else _ = RepeatReleaseAsync(command, firstTry, timeout);
@@ -201,6 +201,13 @@ internal sealed class LockClient(LockConnection connection, LeaseKeeper keeper, 
         void EndWait() => ended.TrySetResult(false);
     }
 
+    /// <summary>Never fails. A timeout ends a command on the thread that renews the locks, where no caller may continue.</summary>
+    private async Task WaitForEndAsync(Task command)
+    {
+        await command.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (CanBlock && !command.IsCompletedSuccessfully) await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+    }
+
     private LockCommand.Release CreateRelease(LeaseHandle lease) =>
         new(lease.Id, keeper.Lifetime) { SeenToken = keeper.SeenToken };
 
@@ -228,7 +235,7 @@ internal sealed class LockClient(LockConnection connection, LeaseKeeper keeper, 
             var timeout = new CancellationTokenSource();
             using var timer = scheduler.Schedule(keeper.Lifetime, timeout.Cancel);
             var release = connection.Propose(CreateRelease(lease), timeout.Token);
-            await ((Task)release).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await WaitForEndAsync(release).ConfigureAwait(false);
             if (release.IsCompletedSuccessfully) grants.OnReleased(await release.ConfigureAwait(false));
         }
     }

@@ -13,7 +13,7 @@ namespace RxRaft;
 /// <typeparam name="TResult">The results that clients get.</typeparam>
 public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<TState, TCommand, TResult>, IStreamContext
 {
-    private readonly RaftClient<TCommand, TResult> client;
+    private readonly RaftClient<TCommand, TResult> client, internalClient;
     private readonly CommandStreams<TCommand, TResult> streams;
     private readonly Subject<(LogIndex Index, TState State)> states = new();
     private readonly NodeStateMachines machines;
@@ -27,12 +27,12 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
         StateMachine = stateMachine;
         keyLimit = new(() => runtime.View.Now);
         var proposing = runtime.Options.ChecksDeterminism ? new VerifiedCommands<TState, TCommand, TResult>(stateMachine) : stateMachine;
-        var channel = new LocalChannel<TState, TCommand, TResult>(
-            runtime.View, runtime.Clients, proposing, () => ElapsedTime, () => KeyCapacity, part);
+        var channel = CreateChannel(runtime.Clients);
         client = new(channel);
+        internalClient = new(CreateChannel(runtime.Clients.Internal));
         streams = new(channel, MeasureAttempt);
         Queries = new(Id);
-        Feed = new(stateMachine, runtime.View, runtime.Clients, runtime.Threads.Timers, runtime.Threads.Observers);
+        Feed = new(stateMachine, runtime.View, runtime.Clients.Internal, runtime.Threads.Timers, runtime.Threads.Observers);
         runtime.Observers.EndWithNode(Feed.OnStopped);
         var sampled = AddChecks(stateMachine, runtime);
         var settings = runtime.Options.Settings;
@@ -45,6 +45,9 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
                 new(sampled, runtime.Clients, runtime.View, part), runtime.View, runtime.Threads.Timers, runtime.Report,
                 problem => machines.TimerAlarm.Set(part, problem)),
         };
+
+        LocalChannel<TState, TCommand, TResult> CreateChannel(ClientRequests requests) =>
+            new(runtime.View, requests, proposing, () => ElapsedTime, () => KeyCapacity, part);
     }
 
     /// <inheritdoc/>
@@ -275,9 +278,10 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
         return StateMachine is NoStateMachine ? null : writer => StateMachine.StateSerializer.Serialize(state, writer);
     }
 
-    /// <summary>Proposes a command without metrics and traces, because those would need the thread pool for its result.</summary>
-    internal Task<TResult> ProposeUnmeasuredAsync(TCommand command, CancellationToken cancellationToken) =>
-        client.Propose(command, null, cancellationToken);
+    /// <summary>Proposes a command of RxRaft itself: see <see cref="ClientRequests.Internal"/>.</summary>
+    /// <remarks>It has no metrics and traces, because those would need the thread pool for its result.</remarks>
+    internal Task<TResult> ProposeInternalAsync(TCommand command, CancellationToken cancellationToken) =>
+        internalClient.Propose(command, null, cancellationToken);
 
     /// <summary>Returns the state machine with the checks of a real node. A simulation has its own.</summary>
     private static IStateMachine<TState, TCommand, TResult> AddChecks(IStateMachine<TState, TCommand, TResult> machine, NodeRuntime runtime)
@@ -289,7 +293,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
         return new SampledStateMachine<TState, TCommand, TResult>(machine, depth, () => runtime.View.Now);
     }
 
-    private IObservable<(LogIndex Index, TState State)> ObserveCurrentStates() => CurrentStates.Observe(Feed, Runtime.Clients)
+    private IObservable<(LogIndex Index, TState State)> ObserveCurrentStates() => CurrentStates.Observe(Feed, Runtime.Clients.Internal)
         .DistinctUntilChanged(latest => latest.State, EqualityComparer<TState>.Create(NodeFeed<TState, TCommand, TResult>.IsSame));
 
     private RequestOutcome<(LogIndex Index, TState State)> TryReadStale() => LatestState is { Index.Value: > 0 } latest

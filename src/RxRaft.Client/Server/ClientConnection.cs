@@ -7,8 +7,8 @@ namespace RxRaft.Client;
 /// <summary>The connection of one remote client, at a node. It reads requests as far as the client's <see cref="Credits"/> allow.</summary>
 /// <remarks>
 /// It runs on a loop that other clients may share. Reads, observations and feeds run the application's code, so they run on workers. Each
-/// of the three has its own lane, and delays neither the others nor commands and pings. The replies to commands are written where the
-/// node's own callers continue.
+/// of the three has its own lane, and delays neither the others nor commands and pings. The replies to commands are written on the
+/// node's reply thread.
 /// </remarks>
 internal sealed class ClientConnection : IDisposable
 {

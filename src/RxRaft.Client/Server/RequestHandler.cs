@@ -43,7 +43,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
 
     public IObservable<Unit> StatusChanges { get; }
 
-    private ClientRequests Requests => node.Runtime.Clients;
+    private ClientRequests Requests => node.Runtime.Clients.Internal;
 
     private ulong ClusterIdentity => node.State.Configuration.Metadata.Identity.Value;
 
@@ -120,7 +120,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
 
     public void ProcessCommands() => Requests.ProcessQueue();
 
-    public void QueueContinuation(IThreadPoolWorkItem work) => node.Runtime.Threads.QueueContinuation(work);
+    public void QueueContinuation(IThreadPoolWorkItem work) => node.Runtime.Threads.Internal.QueueContinuation(work);
 
     public async Task<Func<Query, Reply>> ReadAsync(int count, ClientVersion client, CancellationToken cancellationToken)
     {
@@ -327,7 +327,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
     }
 
     private Task<RequestOutcome<bool>> TryReadAsync(CancellationToken cancellationToken) =>
-        node.TryReadAsync(cancellationToken, Requests.CreateDeadline());
+        Requests.Confirm(Requests.CreateDeadline(), cancellationToken);
 
     private Func<Reply> Bind(Query query, ClientVersion client)
     {

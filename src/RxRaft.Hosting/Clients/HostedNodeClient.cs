@@ -27,6 +27,10 @@ internal sealed class HostedNodeClient<TState, TCommand, TResult>(
     public Task<TResult> ProposeAsync(TCommand command, string idempotencyKey, CancellationToken cancellationToken = default) =>
         Run(node => node.ProposeAsync(command, idempotencyKey, cancellationToken), cancellationToken);
 
+    /// <inheritdoc cref="RaftNode{TState, TCommand, TResult}.ProposeInternalAsync"/>
+    public Task<TResult> ProposeInternalAsync(TCommand command, CancellationToken cancellationToken) =>
+        Run(node => ((RaftNode<TState, TCommand, TResult>)node).ProposeInternalAsync(command, cancellationToken), cancellationToken);
+
     public IAsyncEnumerable<TResult> ProposeInOrder(IAsyncEnumerable<TCommand> commands) =>
         RunStream(node => node.ProposeInOrder(commands));
 

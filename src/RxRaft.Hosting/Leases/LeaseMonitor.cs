@@ -70,6 +70,6 @@ internal sealed class LeaseMonitor<TState, TCommand, TResult>(ILeaseStateMachine
             proposals = [.. silent.Chunk(LeaseTable.LeasesPerCommand).Select(Propose)];
 
         Task Propose(SilentLease[] leases) =>
-            leader.ProposeUnmeasuredAsync(machine.Wrap(new LeaseCommand.SetDeadlines(new(leases))), CancellationToken.None);
+            leader.ProposeInternalAsync(machine.Wrap(new LeaseCommand.SetDeadlines(new(leases))), CancellationToken.None);
     }
 }

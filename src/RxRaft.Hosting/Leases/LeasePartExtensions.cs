@@ -75,7 +75,7 @@ public static class LeasePartExtensions
             return CreateKeeper(connection, process, options with { ClockDriftBound = Math.Max(options.ClockDriftBound, nodeBound) });
 
             Task<TResult> ProposeAsync(TCommand command, CancellationToken cancellationToken) =>
-                host.Node.GetPart(part).ProposeUnmeasuredAsync(command, cancellationToken);
+                host.Node.GetPart(part).ProposeInternalAsync(command, cancellationToken);
         }
 
         private LeaseKeeper CreateKeeper(LeaseConnection connection, RaftProcess process, LeaseOptions leases) =>

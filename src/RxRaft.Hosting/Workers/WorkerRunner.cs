@@ -246,7 +246,8 @@ internal sealed class WorkerRunner : IDisposable
         else left.OnError(failure);
     });
 
-    private Task<WorkerResult> ProposeAsync(WorkerCommand command) => services.Client.ProposeAsync(command).CompleteOn(services.Scheduler);
+    private Task<WorkerResult> ProposeAsync(WorkerCommand command) =>
+        services.Client.ProposeInternalAsync(command).CompleteOn(services.Scheduler);
 
     private async Task<bool> TryProposeAsync(WorkerCommand command)
     {

@@ -10,26 +10,40 @@ internal sealed class ClientRequests : IRequestChannel
 {
     private readonly LocalNodeView node;
     private readonly IRequestThreads threads;
+    private readonly Action<IThreadPoolWorkItem> runContinuation;
     private readonly RetryPauses retryPauses;
-    private readonly CancellationTokenSource closed = new();
+    private readonly CancellationTokenSource closed;
 
     /// <param name="node">The node.</param>
     /// <param name="queue">The queue that <paramref name="threads"/> flush.</param>
-    /// <param name="threads">The node's threads.</param>
+    /// <param name="threads">The threads of the application's requests.</param>
+    /// <param name="internalThreads">Those of <see cref="Internal"/>.</param>
     /// <param name="ids">Generates the ids of requests outside a session.</param>
     /// <param name="timeout">See <see cref="RaftNodeOptions.RequestTimeout"/>.</param>
     /// <param name="maxPause">The longest pause between two attempts.</param>
     public ClientRequests(
-        LocalNodeView node, RequestQueue queue, IRequestThreads threads, RequestIdGenerator ids, TimeSpan? timeout, TimeSpan maxPause)
+        LocalNodeView node, RequestQueue queue, IRequestThreads threads, IRequestThreads internalThreads, RequestIdGenerator ids,
+        TimeSpan? timeout, TimeSpan maxPause)
     {
-        this.node = node;
-        this.threads = threads;
-        Queue = queue;
-        Ids = ids;
-        Pending = new PendingRequests(threads.RunContinuation, queue.WaitingClients);
+        (this.node, this.threads, runContinuation, closed) = (node, threads, threads.RunContinuation, new());
+        (Queue, Ids) = (queue, ids);
+        Pending = new PendingRequests(runContinuation, queue.WaitingClients);
         Timeouts = new RequestTimeouts(timeout, Pending, node.DescribeDelay);
-        retryPauses = new RetryPauses(maxPause, () => node.Now, threads.Timers, threads.PauseTaskOptions);
+        retryPauses = new RetryPauses(maxPause, () => node.Now, threads.Timers, runContinuation);
+        Internal = new(this, internalThreads, maxPause);
     }
+
+    private ClientRequests(ClientRequests shared, IRequestThreads threads, TimeSpan maxPause)
+    {
+        (node, this.threads, runContinuation, closed) = (shared.node, threads, threads.RunContinuation, shared.closed);
+        (Queue, Ids, Pending, Timeouts) = (shared.Queue, shared.Ids, shared.Pending, shared.Timeouts);
+        retryPauses = new RetryPauses(maxPause, () => node.Now, threads.Timers, runContinuation);
+        Internal = this;
+    }
+
+    /// <summary>The same for the requests of RxRaft itself and of remote clients, which no caller in this process can delay.</summary>
+    /// <remarks>So the code that continues after them must be quick, and must never lead to code of a caller.</remarks>
+    public ClientRequests Internal { get; }
 
     /// <summary>The requests that wait for a step.</summary>
     public RequestQueue Queue { get; }
@@ -46,7 +60,7 @@ internal sealed class ClientRequests : IRequestChannel
     /// <summary>Submits one attempt of a command of a caller in this process. The command gets the outcome.</summary>
     public void Propose<TResult>(ClientCommand<TResult> command, IdempotencyKey? key)
     {
-        command.BeginWait(Pending);
+        command.BeginWait(Pending, runContinuation);
         EndIfRefusedOrCancelled(command, isQueued: Queue.TryAdd(command, key, Pending));
         ProcessQueue();
     }
@@ -63,7 +77,7 @@ internal sealed class ClientRequests : IRequestChannel
     /// <summary>Queues one attempt to append an entry. Call <see cref="ProcessQueue"/> after the last one.</summary>
     public void Enqueue<T>(PendingRequest<T> attempt, Payload payload)
     {
-        attempt.BeginWait(Pending);
+        attempt.BeginWait(Pending, runContinuation);
         var isPending = Pending.TryAdd(attempt);
         if (isPending) Queue.Add(payload);
         EndIfRefusedOrCancelled(attempt, isPending);
@@ -101,7 +115,7 @@ internal sealed class ClientRequests : IRequestChannel
     public Task<RequestOutcome<T>> Read<T>(Func<T> read, long deadline, CancellationToken cancellationToken)
     {
         var attempt = new PendingRead<T>(Ids.Next(), read) { Deadline = deadline, CancellationToken = cancellationToken };
-        attempt.BeginWait(Pending);
+        attempt.BeginWait(Pending, runContinuation);
         var isPending = Pending.TryAdd(attempt);
         if (isPending) Queue.AddRead(attempt.Request);
         EndIfRefusedOrCancelled(attempt, isPending);
@@ -130,12 +144,17 @@ internal sealed class ClientRequests : IRequestChannel
         : retryPauses.Wait(cancellationToken);
 
     /// <inheritdoc cref="RetryPauses.OnStep"/>
-    public void OnStep(NodeState state) => retryPauses.OnStep(state);
+    public void OnStep(NodeState state)
+    {
+        Internal.retryPauses.OnStep(state);
+        retryPauses.OnStep(state);
+    }
 
     /// <summary>Ends all pending requests with an unknown outcome, and all pauses, because the node has stopped.</summary>
     public void Close()
     {
         Pending.Close();
+        Internal.retryPauses.Close();
         retryPauses.Close();
         closed.Cancel();
     }

@@ -1,6 +1,5 @@
 using System.Reactive.Concurrency;
 using System.Threading;
-using System.Threading.Tasks;
 
 namespace RxRaft;
 
@@ -10,13 +9,10 @@ internal interface IRequestThreads
     /// <summary>Runs the timers for request timeouts, the pauses between attempts, and the end of the lease.</summary>
     IScheduler Timers { get; }
 
-    /// <summary>Decides where a client continues after a pause: at once on the timer's thread, or on another.</summary>
-    TaskCreationOptions PauseTaskOptions { get; }
-
     /// <summary>Flushes the <see cref="RequestQueue"/>, now or soon. Called after one or more new requests.</summary>
     void OnRequestQueued();
 
-    /// <summary>Runs the code of a client that got its answer.</summary>
+    /// <summary>Runs the code of a client that got its answer, or whose pause has ended.</summary>
     void RunContinuation(IThreadPoolWorkItem continuation);
 
     /// <summary>Runs code soon, but never within the caller's step or work item of the state machine, even in virtual time.</summary>

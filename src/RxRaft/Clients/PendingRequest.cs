@@ -17,13 +17,14 @@ internal interface IPendingRequest
 
 /// <summary>A proposal or read that waits for the outcome of one attempt at a time.</summary>
 /// <remarks>
-/// The thread that answers only queues it. The client's code runs where <see cref="PendingRequests.RunContinuation"/> executes it.
+/// The thread that answers only queues it. The client's code runs where <see cref="BeginWait"/> was told to run it.
 /// </remarks>
 internal abstract class PendingRequest<T> : IPendingRequest, IThreadPoolWorkItem
 {
     private static readonly RequestOutcome<T>.Unknown Unanswered = new();
 
     private PendingRequests? requests;
+    private Action<IThreadPoolWorkItem>? runContinuation;
     private CancellationTokenRegistration cancellation;
 
     public RequestId Request { get; protected set; }
@@ -37,9 +38,11 @@ internal abstract class PendingRequest<T> : IPendingRequest, IThreadPoolWorkItem
     protected RequestOutcome<T> LastOutcome { get; set; } = Unanswered;
 
     /// <summary>Call it before the attempt is added to the pending requests, and <see cref="CancelIfRequested"/> afterwards.</summary>
-    public void BeginWait(PendingRequests table)
+    /// <param name="table">The pending requests.</param>
+    /// <param name="run">Runs the client's code after the answer.</param>
+    public void BeginWait(PendingRequests table, Action<IThreadPoolWorkItem> run)
     {
-        requests = table;
+        (requests, runContinuation) = (table, run);
         if (CancellationToken.CanBeCanceled)
             cancellation = CancellationToken.UnsafeRegister(static request => ((PendingRequest<T>)request!).CancelIfRequested(), this);
     }
@@ -78,7 +81,7 @@ internal abstract class PendingRequest<T> : IPendingRequest, IThreadPoolWorkItem
     protected virtual void OnAnswered(RequestOutcome<T> answer, PendingRequests table)
     {
         LastOutcome = answer;
-        table.RunContinuation(this);
+        runContinuation!(this);
     }
 
     /// <summary>Stops watching the token, because the attempt has its outcome.</summary>

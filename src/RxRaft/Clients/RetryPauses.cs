@@ -9,13 +9,14 @@ namespace RxRaft;
 /// <param name="maxPause">The length of a pause while the leader does not change.</param>
 /// <param name="now">The node's clock.</param>
 /// <param name="timers">Ends the pauses.</param>
-/// <param name="taskOptions">Decides where a client continues.</param>
-internal sealed class RetryPauses(TimeSpan maxPause, Func<MonotonicTime> now, IScheduler timers, TaskCreationOptions taskOptions)
+/// <param name="runContinuation">Decides where a client continues.</param>
+internal sealed class RetryPauses(
+    TimeSpan maxPause, Func<MonotonicTime> now, IScheduler timers, Action<IThreadPoolWorkItem> runContinuation)
 {
     private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(1);
 
     private readonly Lock gate = new();
-    private readonly LinkedList<TaskCompletionSource> pauses = [];      // thousands of clients may wait at the same time
+    private readonly LinkedList<Pause> pauses = [];                     // thousands of clients may wait at the same time
     private Term leaderTerm;                                            // default while no leader is known; only steps use it
     private MonotonicTime? leaderFoundAt;
     private bool isClosed;
@@ -23,7 +24,7 @@ internal sealed class RetryPauses(TimeSpan maxPause, Func<MonotonicTime> now, IS
     /// <summary>Waits until another attempt is worthwhile.</summary>
     public async Task Wait(CancellationToken cancellationToken)
     {
-        var pause = new LinkedListNode<TaskCompletionSource>(new(taskOptions));
+        var pause = new LinkedListNode<Pause>(new());
         TimeSpan length;
         lock (gate)
         {
@@ -37,7 +38,7 @@ internal sealed class RetryPauses(TimeSpan maxPause, Func<MonotonicTime> now, IS
 
         try
         {
-            using var timer = timers.Schedule(length, () => pause.Value.TrySetResult());
+            using var timer = timers.Schedule(length, () => runContinuation(pause.Value));
             await pause.Value.Task.WaitAsync(cancellationToken).ContinueInline();
         }
         finally
@@ -66,8 +67,13 @@ internal sealed class RetryPauses(TimeSpan maxPause, Func<MonotonicTime> now, IS
 
     private void EndPauses()
     {
-        TaskCompletionSource[] current;
+        Pause[] current;
         lock (gate) current = [.. pauses];
-        foreach (var pause in current) pause.TrySetResult();
+        foreach (var pause in current) runContinuation(pause);
+    }
+
+    private sealed class Pause : TaskCompletionSource, IThreadPoolWorkItem
+    {
+        public void Execute() => TrySetResult();
     }
 }

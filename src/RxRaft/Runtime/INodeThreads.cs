@@ -9,6 +9,9 @@ namespace RxRaft;
 /// </summary>
 internal interface INodeThreads : IRequestThreads
 {
+    /// <summary>The threads of <see cref="ClientRequests.Internal"/>. They run no code of a caller, and need no thread pool.</summary>
+    IRequestThreads Internal { get; }
+
     /// <summary>Runs the node's steps, one at a time.</summary>
     IInputQueue InputQueue { get; }
 

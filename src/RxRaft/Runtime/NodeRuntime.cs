@@ -50,7 +50,7 @@ internal sealed class NodeRuntime : IDisposable
         Senders = new SenderFilter(options.Id, options.Transport);
         View = new LocalNodeView(bootTransition.State, now);
         Clients = new ClientRequests(
-            View, queue, Threads, new RequestIdGenerator(startId), options.RequestTimeout, options.Settings.HeartbeatInterval);
+            View, queue, Threads, Threads.Internal, new(startId), options.RequestTimeout, options.Settings.HeartbeatInterval);
         Operators = new OperatorRequests(View, Clients.Pending, Clients.Ids, membership, operatorInputs);
         Observers = new NodeObservers(bootTransition.State, now, Threads.Timers, Threads.Observers, ReportObserverFailure);
         LeaderWork = new LeaderWorkRunner(

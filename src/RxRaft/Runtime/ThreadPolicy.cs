@@ -18,6 +18,7 @@ namespace RxRaft;
 /// the state machine              the reader that caused the work,          a new thread reads the connection,
 ///                                otherwise the state machine's thread      and no reader is borrowed for 100 ms
 /// clients after await            the continuation thread                   the other clients move to the thread pool
+/// RxRaft's own requests          the reply thread, which runs no code of a caller
 /// timers; snapshots              a thread each
 /// the leader's work              the thread pool
 /// callbacks of its token         a new thread
@@ -39,9 +40,9 @@ internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDispos
     private readonly RequestQueue requests;
     private readonly Action flushRequests;
     private readonly StateMachineQueue stateMachine;
-    private readonly ConcurrentQueue<IThreadPoolWorkItem> continuations = new();
+    private readonly ConcurrentQueue<IThreadPoolWorkItem> continuations = new(), replies = new();
     private readonly EventLoop nodeThread, timerThread, snapshotThread;
-    private readonly WorkerThread stateMachineThread, continuationThread;
+    private readonly WorkerThread stateMachineThread, continuationThread, replyThread;
     private readonly StallWatch watch;
     private readonly StallDetector readerStall = new(), continuationStall = new();
 
@@ -64,6 +65,8 @@ internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDispos
         timerThread = new($"raft {id} timers", BootTimeTimer.TryCreate());
         stateMachineThread = new($"raft {id} state machine", RunOnStateMachineThread);
         continuationThread = new($"raft {id} continuations", RunOnContinuationThread);
+        replyThread = new($"raft {id} replies", RunOnReplyThread);
+        Internal = new InternalThreads(this);
         stateMachine = new(OnStateMachineWorkQueued);
         watch = new(watchScheduler ?? nodeThread, CheckForStalls);
         Node = stepScheduler ?? nodeThread;
@@ -84,7 +87,7 @@ internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDispos
 
     public IScheduler Snapshots => snapshotThread;
 
-    public TaskCreationOptions PauseTaskOptions => TaskCreationOptions.RunContinuationsAsynchronously;
+    public IRequestThreads Internal { get; }
 
     private bool HasSingleClient => requests.WaitingClients.Value <= 1;
 
@@ -100,12 +103,7 @@ internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDispos
 
     public void RunContinuation(IThreadPoolWorkItem continuation) => QueueContinuation(continuation);
 
-    public void QueueContinuation(IThreadPoolWorkItem continuation)
-    {
-        continuations.Enqueue(continuation);
-        watch.Start();
-        if (!stateMachine.IsRunningOnCurrentThread || isStopped) WakeThreads();        // otherwise once, for all answers of the work item
-    }
+    public void QueueContinuation(IThreadPoolWorkItem continuation) => Enqueue(continuations, continuation);
 
     public void CancelLeaderWork(CancellationTokenSource source) => LostTokens.Cancel([source]);
 
@@ -143,12 +141,20 @@ internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDispos
 
         stateMachineThread.Dispose();
         continuationThread.Dispose();
+        replyThread.Dispose();
         nodeThread.Dispose();
         timerThread.Dispose();
         await Task.WhenAll(nodeThread.Completion, timerThread.Completion).ConfigureAwait(false);
     }
 
     public ValueTask DisposeAsync() => new(StopAsync());
+
+    private void Enqueue(ConcurrentQueue<IThreadPoolWorkItem> queue, IThreadPoolWorkItem continuation)
+    {
+        queue.Enqueue(continuation);
+        watch.Start();
+        if (!stateMachine.IsRunningOnCurrentThread || isStopped) WakeThreads();        // otherwise once, for all answers of the work item
+    }
 
     private void FlushRequests()
     {
@@ -188,12 +194,20 @@ internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDispos
         if (!continuations.IsEmpty) continuationThread.Wake();
     }
 
+    private void RunOnReplyThread()
+    {
+        while (replies.TryDequeue(out var reply)) reply.Execute();
+        if (!requests.IsEmpty) FlushRequests();
+    }
+
     /// <summary>Wakes each thread that has waiting work. Lets the thread pool help with blocked continuations.</summary>
     /// <remarks>They stay in their queue, because the continuation thread may only be late, and the pool may be blocked.</remarks>
     private void WakeThreads()
     {
         if (stateMachine.NeedsThread) stateMachineThread.Wake();
+        if (!replies.IsEmpty) replyThread.Wake();
         if (!continuations.IsEmpty) continuationThread.Wake();
+        while (isStopped && replies.TryDequeue(out var reply)) ThreadPool.UnsafeQueueUserWorkItem(reply, preferLocal: false);
         if (!IsContinuationThreadBlocked) return;
 
         for (var missing = continuations.Count - Volatile.Read(ref poolHelpers); missing > 0; missing--)
@@ -237,5 +251,21 @@ internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDispos
         remainingReaderPause = ReaderPauseChecks;
         Interlocked.Exchange(ref borrowedReader, null)?.Replace();
         readerStall.OnProgress();
+    }
+
+    private sealed class InternalThreads(ThreadPolicy policy) : IRequestThreads
+    {
+        public IScheduler Timers => policy.Timers;
+
+        public void OnRequestQueued()
+        {
+            if (policy.HasSingleClient) policy.FlushRequests();
+            else policy.replyThread.Wake();
+            policy.watch.Start();
+        }
+
+        public void RunContinuation(IThreadPoolWorkItem continuation) => QueueContinuation(continuation);
+
+        public void QueueContinuation(IThreadPoolWorkItem continuation) => policy.Enqueue(policy.replies, continuation);
     }
 }

@@ -24,7 +24,7 @@ internal sealed class VirtualThreads(IScheduler scheduler, RequestQueue requests
 
     public IScheduler Snapshots => Node;
 
-    public TaskCreationOptions PauseTaskOptions => TaskCreationOptions.None;
+    public IRequestThreads Internal => this;
 
     /// <remarks>As in real time, a first request starts at once, and those that directly follow it become one input.</remarks>
     public void OnRequestQueued()

@@ -6,7 +6,7 @@ internal static class PendingRequestsExtensions
     /// <exception cref="InvalidOperationException">A request with the same id is pending.</exception>
     public static AwaitedRequest<T> AddAttempt<T>(this PendingRequests requests, AwaitedRequest<T> request)
     {
-        request.BeginWait(requests);
+        request.BeginWait(requests, requests.RunContinuation);
         return requests.TryAdd(request) ? request : throw new InvalidOperationException($"Request {request.Request} is already pending");
     }
 

@@ -1,5 +1,4 @@
 using System.Reactive.Concurrency;
-using System.Threading.Tasks;
 
 namespace RxRaft.Tests;
 
@@ -30,7 +29,7 @@ public sealed class RetryPausesTests
         var clock = new HistoricalScheduler();
         var watch = clock.StartStopwatch();
         var pauses = new RetryPauses(
-            TimeSpan.FromMilliseconds(50), () => MonotonicTime.Zero + watch.Elapsed, clock, TaskCreationOptions.None);
+            TimeSpan.FromMilliseconds(50), () => MonotonicTime.Zero + watch.Elapsed, clock, pause => pause.Execute());
         pauses.OnStep(ThreeNodeCluster.StartWithLeader().Follower.State);
         clock.AdvanceBy(TimeSpan.FromMilliseconds(leaderKnownFor));
 

@@ -22,7 +22,7 @@ internal sealed class NodeWatch(World world) : INodeThreads, INodeTelemetry
     public IScheduler Timers => Inner.Timers;
     public IScheduler LeaderWork => Inner.LeaderWork;
     public IScheduler Snapshots => Inner.Snapshots;
-    public TaskCreationOptions PauseTaskOptions => Inner.PauseTaskOptions;
+    public IRequestThreads Internal => this;
     public LatencySampler ProposalLatency { get; } = new();
     public LatencySampler ReadLatency { get; } = new();
     public bool MeasuresProposals => true;
