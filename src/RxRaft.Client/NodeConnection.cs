@@ -22,7 +22,8 @@ internal sealed class NodeConnection : IDisposable
 {
     private readonly Connection connection;
     private readonly Proto.Welcome welcome;
-    private readonly MessageLane<Request> requests;
+    private readonly MessageLane<Request> requests, renewals;
+    private readonly RequestWindow window;
     private readonly Lock gate = new();
     private readonly Dictionary<ulong, IReplyReceiver> receivers = [];
     private (long Deadline, IDisposable? Timer) nextCheck = (RequestTimeouts.Never, null);      // one timer for all requests
@@ -35,7 +36,10 @@ internal sealed class NodeConnection : IDisposable
     public NodeConnection(Connection connection, Proto.Welcome welcome)
     {
         (this.connection, this.welcome) = (connection, welcome);
-        requests = new(connection, Proto.Kind.ClientRequest, PrepareWrite, lane => Loop.Schedule(lane.Execute));
+        (requests, renewals) = (CreateLane(), CreateLane());
+        window = new(receivers.ContainsKey);
+
+        MessageLane<Request> CreateLane() => new(connection, Proto.Kind.ClientRequest, PrepareWrite, lane => Loop.Schedule(lane.Execute));
     }
 
     public NodeId Node => new(welcome.Node);
@@ -75,17 +79,21 @@ internal sealed class NodeConnection : IDisposable
     /// <param name="receiver">Gets the replies.</param>
     public void Send(ulong id, Request request, IReplyReceiver receiver)
     {
+        request.Id = id;
+        var needsWindow = request is { Observe: null, Subscribe: null, HasRenew: false };
+        var cost = Credits.GetCost(GetFrameLength(request));
         bool isAlone;
         lock (gate)
         {
             receivers.Add(id, receiver);
             ScheduleCheck(receiver.Deadline);
             isAlone = receiver is not CallbackReceiver && CountAndCheckIfAlone();
+            if (needsWindow && !window.TryAdmit(request, cost)) return;
         }
 
         // A single caller writes at once, which is faster. The requests of many are written together, and so share their commit.
-        request.Id = id;
-        if (isAlone) requests.AddAndWrite(request);
+        if (request.HasRenew) renewals.AddAndWrite(request);
+        else if (isAlone) requests.AddAndWrite(request);
         else requests.Add(request);
     }
 
@@ -143,6 +151,8 @@ internal sealed class NodeConnection : IDisposable
 
     public void Dispose() => connection.Dispose();
 
+    private static int GetFrameLength(Request request) => FrameHeader.HeaderLength + request.CalculateSize();
+
     private void TimeOut(TimeSpan silence) =>
         connection.Close(new TimeoutException(TextFormat.Invariant($"{Node} has not answered for {silence.TotalSeconds:0.#} s")));
 
@@ -161,16 +171,39 @@ internal sealed class NodeConnection : IDisposable
         lock (gate) return receivers.GetValueOrDefault(id);
     }
 
+    /// <summary>Returns the credits of a request, and finds its receiver.</summary>
+    private IReplyReceiver? Release(ulong id)
+    {
+        lock (gate)
+        {
+            window.Release(id);
+            return receivers.GetValueOrDefault(id);
+        }
+    }
+
+    /// <remarks>Within the lock, so that no new request of a session overtakes those that have waited.</remarks>
+    private void SendWaitingRequests()
+    {
+        lock (gate)
+        {
+            if (!window.HasWaitingRequests) return;
+
+            var now = Loop.Time;
+            while (window.TryTake(now, out var request)) requests.Add(request);
+        }
+    }
+
     /// <returns>Null if the request was abandoned, or is too large.</returns>
     private Request? PrepareWrite(Request request)
     {
         if (request.Ping is not null || request.Cancel is not null) return request;
-        if (FindReceiver(request.Id) is null) return null;
 
-        var length = FrameHeader.HeaderLength + request.CalculateSize();
-        if (length <= MaxFrameBytes) return request;
+        var (isAwaited, length) = (FindReceiver(request.Id) is not null, GetFrameLength(request));
+        if (isAwaited && length <= MaxFrameBytes) return request;
 
-        Reject(request.Id, $"the request has {length} bytes, but MaxFrameBytes of {Node} is {MaxFrameBytes}");
+        if (isAwaited) Reject(request.Id, $"the request has {length} bytes, but MaxFrameBytes of {Node} is {MaxFrameBytes}");
+        Release(request.Id);
+        SendWaitingRequests();
         return null;
     }
 
@@ -185,10 +218,11 @@ internal sealed class NodeConnection : IDisposable
 
             var reply = Handshake.Parse(Reply.Parser, frame.Message);
             if (reply.ElapsedTime > 0) Volatile.Write(ref elapsedTicks, reply.ElapsedTime);
-            if (reply.Status is not { } status) FindReceiver(reply.Id)?.OnReply(reply);
+            if (reply.Status is not { } status) Release(reply.Id)?.OnReply(reply);
             else if (!status.Equals(lastStatus)) onStatus(lastStatus = status);
         }
 
+        SendWaitingRequests();
         connection.ReadMore();
     }
 

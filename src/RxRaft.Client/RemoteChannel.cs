@@ -11,8 +11,8 @@ internal sealed class RemoteChannel<TState, TCommand, TResult>(RequestSender sen
 
     public IRequestChannel Requests => sender;
 
-    /// <remarks>As many as a node reads from one connection. More would only make the other requests of this client wait.</remarks>
-    public int WindowSize => 1_024;
+    /// <remarks>As many as one connection carries at a time.</remarks>
+    public int WindowSize => Credits.Window;
 
     public MonotonicTime CoarseTime => Now;
 

@@ -1,3 +1,5 @@
+using Google.Protobuf;
+
 namespace RxRaft.Client;
 
 /// <summary>Creates clients for processes outside a Raft cluster. In a host, use <c>AddRaftClient</c>.</summary>
@@ -184,16 +186,15 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IRaftClient<TState
     /// <summary>Ends all requests and observations, and closes the connections.</summary>
     public ValueTask DisposeAsync() => sender.DisposeAsync();
 
-    /// <summary>Makes one attempt of a stale read. Its task completes on the client's loop, so it does not need the thread pool.</summary>
-    internal Task<RequestOutcome<T>> TryReadStaleAsync<TArgument, T>(
-        RaftQuery<TState, TArgument, T> query, TArgument argument, CancellationToken cancellationToken)
+    /// <summary>Makes one attempt to renew leases. Its task completes on the client's loop, so it does not need the thread pool.</summary>
+    internal Task<RequestOutcome<ReadOnlyMemory<byte>>> TryRenewAsync(byte[] request, CancellationToken cancellationToken)
     {
-        var attempt = new AwaitedRequest<T>(request: default, TaskCreationOptions.None)
+        var attempt = new AwaitedRequest<ReadOnlyMemory<byte>>(request: default, TaskCreationOptions.None)
         {
             Deadline = sender.CreateDeadline(),
             CancellationToken = cancellationToken,
         };
-        sender.Send(new() { ReadStale = Encode(query, argument) }, reply => Decode(reply.Value, query.ResultSerializer).Result, attempt);
+        sender.Send(new() { Renew = UnsafeByteOperations.UnsafeWrap(request) }, static reply => reply.Value.Value_.Memory, attempt);
         return attempt.Task;
     }
 

@@ -4,7 +4,7 @@ using RxRaft.Hosting;
 
 namespace RxRaft.Testing;
 
-/// <summary>Carries the requests of operators between simulated hosts, with the longest latency of the network.</summary>
+/// <summary>Carries renewals and the requests of operators between simulated hosts, with the longest latency of the network.</summary>
 /// <remarks>A request or reply is lost only if its link is cut or its receiver has ended: as on TCP, nothing is lost at random.</remarks>
 internal sealed class SimulatedPeerRequests : IPeerRequests
 {
@@ -13,6 +13,7 @@ internal sealed class SimulatedPeerRequests : IPeerRequests
     private readonly SimulatedHost host;
     private readonly Dictionary<NodeId, TimeSpan> lastMessages = [];
     private Func<NodeId, byte[], Task<byte[]>>? reply;
+    private Func<string, byte[], byte[]> renew = (_, _) => [];
 
     public SimulatedPeerRequests(SimulatedCluster cluster, NodeId self, SimulatedHost host, IObservable<Unit> processEnded)
     {
@@ -25,20 +26,29 @@ internal sealed class SimulatedPeerRequests : IPeerRequests
 
     public void Serve(Func<NodeId, byte[], Task<byte[]>> reply) => this.reply = reply;
 
+    public void ServeRenewals(Func<string, byte[], byte[]> renew) => this.renew = renew;
+
+    public Task<byte[]?> RenewAsync(NodeId peer, string part, byte[] request, CancellationToken cancellationToken) =>
+        SendAsync(peer, receiver => Task.FromResult(receiver.renew(part, request)), cancellationToken);
+
     public TimeSpan? GetSilence(NodeId peer) => lastMessages.TryGetValue(peer, out var at) ? cluster.Now - at : null;
 
-    public async Task<byte[]?> RequestAsync(NodeId peer, byte[] request, CancellationToken cancellationToken)
+    public Task<byte[]?> RequestAsync(NodeId peer, byte[] request, CancellationToken cancellationToken) =>
+        SendAsync(peer, receiver => receiver.reply!(self, request), cancellationToken);
+
+    private async Task<byte[]?> SendAsync(
+        NodeId peer, Func<SimulatedPeerRequests, Task<byte[]>> getReply, CancellationToken cancellationToken)
     {
         if (!Addresses.ContainsKey(peer) || !cluster.Network.IsLinkUp(self, peer)) return null;
-        if (cluster.GetHost(peer) is not SimulatedHost { Peers: { reply: { } getReply } receiver }) return null;
+        if (cluster.GetHost(peer) is not SimulatedHost { Peers: { reply: not null } receiver }) return null;
 
         var answer = new TaskCompletionSource<byte[]>();
         Send(receiver, () => _ = AnswerAsync());
-        return await answer.Task.WaitAsync(cancellationToken);
+        return await answer.Task.WaitAsync(cancellationToken).ContinueInline();
 
         async Task AnswerAsync()
         {
-            var bytes = await getReply(self, request);
+            var bytes = await getReply(receiver);
             receiver.Send(this, () => answer.SetResult(bytes));
         }
     }

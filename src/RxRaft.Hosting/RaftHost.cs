@@ -90,6 +90,7 @@ internal sealed class RaftHost(
         Running = running;
         Operators = new(running.Node, new(running, options.Value, history, Time), Time, logger);
         running.Resources.Peers.Serve(Operators.ReplyAsync);
+        running.Resources.Peers.ServeRenewals((part, request) => running.Node.FindPart(part)?.LeaseRenewer?.Renew(request) ?? []);
         Monitoring = MonitorNodeAsync(running.Node);
         if (clientServing.IsNeeded) clientServing.Start(this);
         nodeStarted.OnNext(running.Node);

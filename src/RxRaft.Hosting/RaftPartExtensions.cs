@@ -61,6 +61,7 @@ public static class RaftPartExtensions
             provider.GetRequiredService<RaftPart<TState, TCommand, TResult>>();
     }
 
+    /// <remarks>This also creates the monitor, before its node starts.</remarks>
     private static RaftPart<TState, TCommand, TResult> RequireMonitor<TState, TCommand, TResult>(
         RaftPart<TState, TCommand, TResult> part, IServiceProvider services) =>
         part.StateMachine is ILeaseStateMachine<TState, TCommand, TResult>

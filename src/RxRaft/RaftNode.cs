@@ -96,6 +96,9 @@ public class RaftNode : IAsyncDisposable
             ?? throw new ArgumentException($"{Id} has no part '{part.Name}' with these types: start it with that part", nameof(part));
     }
 
+    /// <summary>Renews the leases of this state machine; null if it has none.</summary>
+    internal ILeaseRenewer? LeaseRenewer { get; set; }
+
     internal virtual RaftNode? FindPart(string name) => null;
 
     /// <summary>Returns a function that serializes the state which the node has now; null without a state machine.</summary>

@@ -6,9 +6,9 @@ namespace RxRaft.Client;
 
 /// <summary>The connection of one remote client, at a node. It reads requests as far as the client's <see cref="Credits"/> allow.</summary>
 /// <remarks>
-/// It runs on a loop that other clients may share. Reads, observations and feeds run the application's code, so they run on workers. Each
-/// of the three has its own lane, and delays neither the others nor commands and pings. The replies to commands are written on the
-/// node's reply thread.
+/// It runs on a loop that other clients may share. Reads, observations, feeds and renewals run the application's code, so they run on
+/// workers. Each of the four has its own lane, and delays neither the others nor commands and pings. The replies to commands are written
+/// on the node's reply thread.
 /// </remarks>
 internal sealed class ClientConnection : IDisposable
 {
@@ -17,7 +17,7 @@ internal sealed class ClientConnection : IDisposable
     private readonly IRequestHandler handler;
     private readonly TcpTransportOptions options;
     private readonly ReducerRunner<Credits, CreditInput, CreditEffect> credits;
-    private readonly MessageLane<QueuedReply> replies, commandReplies, readReplies;
+    private readonly MessageLane<QueuedReply> replies, commandReplies, readReplies, renewalReplies;
     private readonly ClientSubscriptions subscriptions;
     private readonly CancellationDisposable ended = new();
     private readonly SingleAssignmentDisposable statusChanges = new();
@@ -37,6 +37,7 @@ internal sealed class ClientConnection : IDisposable
         replies = CreateLane(lane => Loop.Schedule(lane.Execute));
         commandReplies = CreateLane(handler.QueueContinuation);
         readReplies = CreateLane(RunOnWorker);
+        renewalReplies = CreateLane(RunOnWorker);
         subscriptions = new(Loop, CreateLane(RunOnWorker), CreateLane(RunOnWorker), new(options.Network.Workers));
     }
 
@@ -118,6 +119,7 @@ internal sealed class ClientConnection : IDisposable
         if (request.Command is { } command)
             CloseOnFailure(scope.Handler.EnqueueAsync(command, scope.Client, In(commandReplies), ended.Token));
         else if (request.Read is { } query) AddRead(scope, In(readReplies), query);
+        else if (request.HasRenew) RenewOnWorker(scope, request, cost);
         else if (request is not { Observe: null, Subscribe: null })
             CloseOnFailure(subscriptions.AddAsync(scope, request, In(replies), ended.Token));
         else CloseOnFailure(AnswerAsync(scope, request, In(request.ReadStale is null ? replies : readReplies)));
@@ -163,6 +165,15 @@ internal sealed class ClientConnection : IDisposable
 
     private async Task AnswerAsync(RequestScope scope, Request request, ReplyTarget target) =>
         target.Send(await scope.Handler.ExecuteAsync(request, scope.Client, ended.Token).ContinueInline());
+
+    private void RenewOnWorker(RequestScope scope, Request request, int cost) =>
+        options.Network.Workers.Run(() => CloseOnFailure(RenewAsync(scope, request, cost)));
+
+    private async Task RenewAsync(RequestScope scope, Request request, int cost)
+    {
+        var createReply = await scope.Handler.ExecuteAsync(request, scope.Client, ended.Token).ContinueInline();
+        renewalReplies.AddAndWrite(new(request.Id, cost, createReply));
+    }
 
     private async Task AnswerReadsAsync(List<(ReplyTarget Target, Query Query)> reads)
     {

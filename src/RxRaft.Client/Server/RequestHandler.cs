@@ -89,6 +89,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
                 Request.KindOneofCase.ClaimStream => ClaimStreamAsync(request.ClaimStream, cancellationToken),
                 Request.KindOneofCase.Observe => ObserveAsync(Bind(request.Observe, client), cancellationToken),
                 Request.KindOneofCase.ReadStale => Task.FromResult(Bind(request.ReadStale, client)),
+                Request.KindOneofCase.Renew => RenewAsync(request.Renew, cancellationToken),
                 _ => throw Reject($"{node.Id} does not know this kind of request: update RxRaft there"),
             };
         }
@@ -205,6 +206,21 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         return () => outcome is RequestOutcome<SessionId>.Applied(var id)
             ? new() { Session = new() { ClusterIdentity = ClusterIdentity, Id = id.Value, LifetimeMs = lifetime } }
             : CreateFailure(outcome);
+    }
+
+    private async Task<Func<Reply>> RenewAsync(ByteString request, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var renewed = node.LeaseRenewer is { } renewer
+                ? await renewer.RenewAtLeaderAsync(request.Memory, cancellationToken).ContinueInline()
+                : [];
+            return () => CreateValue(LogIndex.Zero, UnsafeByteOperations.UnsafeWrap(renewed));
+        }
+        catch (Exception failure)
+        {
+            return () => Rejections.CreateReply(RejectionCause.InvalidRequest, $"{node.Id} cannot renew the leases: {Describe(failure)}");
+        }
     }
 
     private async Task<Func<Reply>> ClaimStreamAsync(Claim request, CancellationToken cancellationToken)

@@ -6,7 +6,7 @@ using RxRaft.Client;
 namespace RxRaft.Hosting;
 
 /// <summary>The two ways in which a <see cref="LeaseKeeper"/> renews. Their tasks complete without the thread pool.</summary>
-/// <param name="RenewInMemory">Asks one node, once. Returns the numbers of the leases that were renewed.</param>
+/// <param name="RenewInMemory">Asks the leader, once. It waits for no command. Returns the numbers of the leases that were renewed.</param>
 /// <param name="RenewInLog">Returns the leases that were not renewed.</param>
 internal sealed record LeaseConnection(
     Func<LeaseCommand.Renew, CancellationToken, Task<long[]>> RenewInMemory,
@@ -19,9 +19,8 @@ internal sealed record LeaseConnection(
 
         async Task<long[]> RenewInMemoryAsync(LeaseCommand.Renew renew, CancellationToken cancellationToken)
         {
-            var query = LeaseMonitor<TState, TCommand, TResult>.Renewal;
-            var outcome = await client.TryReadStaleAsync(query, renew, cancellationToken).ContinueInline();
-            return outcome.HasResult ? outcome.GetResult() : [];
+            var outcome = await client.TryRenewAsync(RenewalFormat.WriteRequest(renew), cancellationToken).ContinueInline();
+            return outcome.HasResult ? RenewalFormat.ReadReply(outcome.GetResult()) : [];
         }
     }
 

@@ -8,33 +8,58 @@ namespace RxRaft.Hosting;
 
 /// <summary>Runs the <see cref="LeaseWatch"/> of a part while its node leads. Thread-safe. It does not need the thread pool.</summary>
 internal sealed class LeaseMonitor<TState, TCommand, TResult>(ILeaseStateMachine<TState, TCommand, TResult> machine, IScheduler scheduler)
+    : ILeaseRenewer
 {
     private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(100), PausePerLease = TimeSpan.FromMicroseconds(20);
 
     private readonly Lock gate = new();
     private readonly IStopwatch clock = scheduler.StartStopwatch();
     private volatile RaftNode<TState, TCommand, TResult>? node;
+    private IPeerRequests? peers;
     private LeaseWatch watch = new(default, machine.RenewalsPerLifetime);
     private Task[] proposals = [];
-
-    /// <summary>The query as holders send it. Nodes answer with their <see cref="Query"/>.</summary>
-    public static RaftQuery<TState, LeaseCommand.Renew, long[]> Renewal { get; } = new("renew-leases", (_, _) => []);
-
-    public RaftQuery Query => new RaftQuery<TState, LeaseCommand.Renew, long[]>(Renewal.Name, (_, renew) => Renew(renew));
 
     /// <remarks>Read it within the lock, so that the watch never gets an older table than before.</remarks>
     private LeaseTable Table => machine.GetLeases(node!.LatestState.State);
 
     /// <summary>Begins the work, which ends with the node.</summary>
-    public void Start(RaftNode<TState, TCommand, TResult> started)
+    /// <param name="started">The node.</param>
+    /// <param name="peerRequests">Carries renewals to the leader. Without it, a follower renews nothing in memory.</param>
+    public void Start(RaftNode<TState, TCommand, TResult> started, IPeerRequests? peerRequests = null)
     {
+        peers = peerRequests;
         node = started;
+        started.LeaseRenewer = this;
         var ticks = Observable.Generate(0L, _ => true, tick => tick + 1, tick => tick, GetPause, scheduler);
         started.Role
             .Select(role => role == NodeRole.Leader ? ticks : Observable.Empty<long>())
             .Switch()
             .Subscribe(_ => SetDeadlines(started), onError: _ => { });
     }
+
+    /// <summary>Renews leases here if this node leads, and otherwise asks its leader.</summary>
+    /// <returns>The numbers of the leases that were renewed.</returns>
+    public async Task<long[]> RenewAtLeaderAsync(LeaseCommand.Renew renew, CancellationToken cancellationToken)
+    {
+        if (node is not { State: var state } follower || peers is null) return Renew(renew);
+        if (state.LeaderId.Case is not NodeId leader || leader == state.Self) return Renew(renew);
+
+        // By then a silent leader is being replaced, and only the log can renew.
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var request = peers.RenewAsync(leader, follower.Part, RenewalFormat.WriteRequest(renew), timeout.Token);
+        var expired = new TaskCompletionSource();
+        using (scheduler.Schedule(state.WriteRoundTimeout, expired.SetResult))
+            await Task.WhenAny(request, expired.Task).ContinueInline();
+        if (request.IsCompleted) return RenewalFormat.ReadReply(await request.ContinueInline());
+
+        timeout.Cancel();
+        return [];
+    }
+
+    async Task<byte[]> ILeaseRenewer.RenewAtLeaderAsync(ReadOnlyMemory<byte> request, CancellationToken cancellationToken) =>
+        RenewalFormat.WriteReply(await RenewAtLeaderAsync(RenewalFormat.ReadRequest(request), cancellationToken).ContinueInline());
+
+    byte[] ILeaseRenewer.Renew(ReadOnlyMemory<byte> request) => RenewalFormat.WriteReply(Renew(RenewalFormat.ReadRequest(request)));
 
     /// <returns>The numbers of the leases that were renewed.</returns>
     public long[] Renew(LeaseCommand.Renew renew)

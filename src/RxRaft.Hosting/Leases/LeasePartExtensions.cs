@@ -44,7 +44,7 @@ public static class LeasePartExtensions
             return CreateKeeper(LeaseConnection.ForRemote(client, machine, process.LeaseScheduler), process, options);
         });
 
-        public void AddToNode(RaftClusterBuilder builder) => builder.AddPart(CreateMonitoredPart).Services
+        public void AddToNode(RaftClusterBuilder builder) => builder.AddPart(part).Services
             .AddSingleton(CreateMonitor)
             .AddKeyedSingleton(part.Name, (provider, _) => CreateLocalKeeper(provider))
             .AddOptions<RaftOptions>().Validate(
@@ -55,23 +55,17 @@ public static class LeasePartExtensions
         private LeaseMonitor<TState, TCommand, TResult> CreateMonitor(IServiceProvider provider)
         {
             var monitor = new LeaseMonitor<TState, TCommand, TResult>(machine, provider.GetRequiredService<RaftProcess>().LeaseScheduler);
-            provider.GetRequiredService<RaftHost>().NodeStarted.Subscribe(node => monitor.Start(node.GetPart(part)), onError: _ => { });
+            var host = provider.GetRequiredService<RaftHost>();
+            host.NodeStarted.Subscribe(node => monitor.Start(node.GetPart(part), host.Resources.Peers), onError: _ => { });
             return monitor;
         }
-
-        private RaftPart<TState, TCommand, TResult> CreateMonitoredPart(IServiceProvider provider) =>
-            new(part.Name, machine, [.. part.Queries, provider.GetRequiredService<LeaseMonitor<TState, TCommand, TResult>>().Query])
-            {
-                Describe = part.Describe,
-            };
 
         private LeaseKeeper CreateLocalKeeper(IServiceProvider provider)
         {
             var (process, host) = (provider.GetRequiredService<RaftProcess>(), provider.GetRequiredService<RaftHost>());
             var monitor = provider.GetRequiredService<LeaseMonitor<TState, TCommand, TResult>>();
             var nodeBound = provider.GetRequiredService<IOptions<RaftOptions>>().Value.Settings.ClockDriftBound;
-            var connection = LeaseConnection.Create(
-                (renew, _) => Task.FromResult(monitor.Renew(renew)), ProposeAsync, machine, process.LeaseScheduler);
+            var connection = LeaseConnection.Create(monitor.RenewAtLeaderAsync, ProposeAsync, machine, process.LeaseScheduler);
             return CreateKeeper(connection, process, options with { ClockDriftBound = Math.Max(options.ClockDriftBound, nodeBound) });
 
             Task<TResult> ProposeAsync(TCommand command, CancellationToken cancellationToken) =>

@@ -4,7 +4,7 @@ using System.Threading.Tasks;
 
 namespace RxRaft.Hosting;
 
-/// <summary>Carries the requests of operators between nodes. Thread-safe.</summary>
+/// <summary>Carries the requests of operators, and renewals of leases, between nodes. Thread-safe.</summary>
 internal interface IPeerRequests
 {
     /// <inheritdoc cref="TcpTransport.PeerAddresses"/>
@@ -13,6 +13,12 @@ internal interface IPeerRequests
     /// <summary>Sets the function that returns the reply to a request of a peer.</summary>
     void Serve(Func<NodeId, byte[], Task<byte[]>> reply);
 
+    /// <summary>Sets the function that returns the reply to a renewal, for the name of a part.</summary>
+    void ServeRenewals(Func<string, byte[], byte[]> renew);
+
+    /// <inheritdoc cref="OperatorChannel.RenewAsync"/>
+    Task<byte[]?> RenewAsync(NodeId peer, string part, byte[] request, CancellationToken cancellationToken);
+
     /// <inheritdoc cref="OperatorChannel.GetSilence"/>
     TimeSpan? GetSilence(NodeId peer);
 
@@ -20,12 +26,17 @@ internal interface IPeerRequests
     Task<byte[]?> RequestAsync(NodeId peer, byte[] request, CancellationToken cancellationToken);
 }
 
-/// <summary>Carries the requests of operators over the TCP connections between nodes.</summary>
+/// <summary>Carries those requests over the TCP connections between nodes.</summary>
 internal sealed class TcpPeerRequests(TcpTransport transport) : IPeerRequests
 {
     public IReadOnlyDictionary<NodeId, string> Addresses => transport.PeerAddresses;
 
     public void Serve(Func<NodeId, byte[], Task<byte[]>> reply) => transport.Operators.Handler = reply;
+
+    public void ServeRenewals(Func<string, byte[], byte[]> renew) => transport.Operators.RenewalHandler = renew;
+
+    public Task<byte[]?> RenewAsync(NodeId peer, string part, byte[] request, CancellationToken cancellationToken) =>
+        transport.Operators.RenewAsync(peer, part, request, cancellationToken);
 
     public TimeSpan? GetSilence(NodeId peer) => transport.Operators.GetSilence(peer);
 

@@ -31,7 +31,13 @@ internal enum CreditEffect { SendStatus, ResumeReading, TimeOut }
 /// <param name="Liveness">Measures the first of the two.</param>
 internal sealed record Credits(TimeSpan Timeout, Liveness Liveness) : IReducer<Credits, CreditInput, CreditEffect>
 {
-    private const int Total = 1_024, BytesPerCredit = 16 << 10;
+    /// <summary>The credits that a client uses for its commands and reads.</summary>
+    public const int Window = 1_024;
+
+    /// <summary>The rest is for renewals, pings and new subscriptions.</summary>
+    private const int Total = Window + 64;
+
+    private const int BytesPerCredit = 16 << 10;
     private const int SamplesPerTimeout = 8;
 
     /// <summary>Half of the shortest time after which a client may leave a silent node.</summary>
@@ -47,7 +53,7 @@ internal sealed record Credits(TimeSpan Timeout, Liveness Liveness) : IReducer<C
     public static Credits Start(TimeSpan timeout, MonotonicTime now) =>
         new(timeout, Liveness.Start(Durations.Max(timeout / SamplesPerTimeout, StatusInterval), now)) { Unanswered = (0, now) };
 
-    public static int GetCost(int frameBytes) => Math.Min(Total, 1 + frameBytes / BytesPerCredit);
+    public static int GetCost(int frameBytes) => Math.Min(Window, 1 + frameBytes / BytesPerCredit);
 
     public static bool Fits(int cost, int inUse) => inUse + cost <= Total;
 

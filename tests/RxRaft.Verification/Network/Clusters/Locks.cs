@@ -38,7 +38,7 @@ internal static class Locks
         var node = RaftNode.Run(options, LockStateMachine.Instance);
         var monitor = new LeaseMonitor<LockTable, LockCommand, LockResult>(LockStateMachine.Instance, node.Runtime.Threads.Timers);
         monitor.Start(node);
-        node.ServeClients(transport, LockStateMachine.Grants, monitor.Query);
+        node.ServeClients(transport, LockStateMachine.Grants);
         return node;
     }
 
