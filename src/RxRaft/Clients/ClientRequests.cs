@@ -79,7 +79,7 @@ internal sealed class ClientRequests : IRequestChannel
     {
         attempt.BeginWait(Pending, runContinuation);
         var isPending = Pending.TryAdd(attempt);
-        if (isPending) Queue.Add(payload);
+        if (isPending) Queue.Add(payload, attempt, Pending);
         EndIfRefusedOrCancelled(attempt, isPending);
     }
 

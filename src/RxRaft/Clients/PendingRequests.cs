@@ -49,6 +49,12 @@ internal sealed class PendingRequests(Action<IThreadPoolWorkItem> runContinuatio
         return true;
     }
 
+    /// <summary>Whether this attempt of a request waits for its answer.</summary>
+    public bool Contains(IPendingRequest attempt)
+    {
+        lock (gate) return table.GetValueOrDefault(attempt.Request) == attempt;
+    }
+
     /// <summary>Removes a request because its caller no longer waits. It may still be executed.</summary>
     public void Forget(RequestId request)
     {

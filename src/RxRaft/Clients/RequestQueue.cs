@@ -7,7 +7,8 @@ namespace RxRaft;
 
 /// <summary>Collects proposals and reads until they become one input each: one append, one message per follower, one write.</summary>
 /// <remarks>Thread-safe. Copies small commands into shared blocks, and so creates <see cref="PackedCommands"/>.</remarks>
-internal sealed class RequestQueue
+/// <param name="limits">Those of the node; null for the defaults.</param>
+internal sealed class RequestQueue(Limits? limits = null)
 {
     /// <summary>A reference to one command keeps its whole block in memory.</summary>
     private const int BlockSize = 32 << 10;
@@ -15,6 +16,8 @@ internal sealed class RequestQueue
 
     private readonly Lock gate = new();
     private readonly ISubject<Input> inputs = Subject.Synchronize(new Subject<Input>());
+    private readonly CommandThrottle throttle = new();
+    private readonly int maxWaitingCommands = (limits ?? Limits.Default).MaxPendingProposals;
     private readonly List<Proposal> proposals = [];
     private readonly List<RequestId> reads = [];
     private readonly List<int> packedStarts = [];       // of the commands that follow the last proposal, all in one block
@@ -56,25 +59,49 @@ internal sealed class RequestQueue
     {
         // Another thread may continue with the command as soon as it is pending.
         var (session, bytes) = (command.Session!, command.Prepared.Bytes);
+        RequestId request;
         lock (gate)
         {
-            var request = command.GetOrCreateRequest();
+            request = command.GetOrCreateRequest();
             if (!pending.TryAdd(command)) return false;
 
-            var isPacked = TryPack(request, key, bytes);
-            if (!isPacked) proposals.Add(new(new Payload.Command(request, session.FirstUnanswered, bytes) { Key = key }));
-            return true;
+            if (throttle.TryAdmit(request.Session))
+            {
+                if (!TryPack(request, key, bytes)) proposals.Add(new(CreatePayload()));
+                return true;
+            }
+
+            if (TryHold(CreatePayload(), command, pending)) return true;
         }
+
+        AnswerBusy(request, pending);
+        return true;
+
+        Payload.Command CreatePayload() => new(request, session.FirstUnanswered, bytes) { Key = key };
     }
 
-    /// <summary>Adds a proposal whose request is already pending.</summary>
-    public void Add(Payload payload)
+    /// <summary>Adds a proposal whose attempt is already pending.</summary>
+    public void Add(Payload payload, IPendingRequest attempt, PendingRequests pending)
     {
+        var command = payload as Payload.Command;
         lock (gate)
         {
-            var command = payload as Payload.Command;
-            if (!TryPack(command?.Request, command?.Key, command?.Bytes ?? default)) proposals.Add(new(payload));
+            if (command is null || throttle.TryAdmit(command.Request.Session))
+            {
+                AddProposal(payload);
+                return;
+            }
+
+            if (TryHold(command, attempt, pending)) return;
         }
+
+        AnswerBusy(command.Request, pending);
+    }
+
+    /// <summary>Emits the waiting commands for which a step has made room. Call it within that step.</summary>
+    public void OnStep(Input input, NodeState state)
+    {
+        if (throttle.OnStep(input, state)) Flush();
     }
 
     public void AddRead(RequestId request)
@@ -91,6 +118,7 @@ internal sealed class RequestQueue
     {
         lock (gate)
         {
+            while (throttle.TryTake(out var command)) AddProposal(command);
             EndPacked();
             var propose = proposals.Count > 0 ? new Input.Propose(proposals.ToArray().AsSeq()) : null;
             var read = reads.Count > 0 ? new Input.Read(reads.ToArray().AsSeq()) : null;
@@ -103,6 +131,22 @@ internal sealed class RequestQueue
             if (read is not null) inputs.OnNext(read);
         }
     }
+
+    private void AddProposal(Payload payload)
+    {
+        var command = payload as Payload.Command;
+        if (!TryPack(command?.Request, command?.Key, command?.Bytes ?? default)) proposals.Add(new(payload));
+    }
+
+    private bool TryHold(Payload.Command command, IPendingRequest attempt, PendingRequests pending)
+    {
+        isEmpty = false;        // a step may have made room just now, without seeing this command
+        return throttle.TryHold(command, attempt, pending, maxWaitingCommands);
+    }
+
+    /// <remarks>Outside the lock, because in virtual time the caller continues at once.</remarks>
+    private void AnswerBusy(RequestId request, PendingRequests pending) =>
+        pending.Answer(request, (RequestOutcome)AdmissionControl.CreateBusyOutcome(nameof(Limits.MaxPendingProposals), maxWaitingCommands));
 
     /// <summary>Begins a proposal, and returns whether it is packed behind the previous one. If not, add it to the proposals.</summary>
     /// <param name="request">Null unless the proposal is a command.</param>

@@ -35,7 +35,7 @@ internal sealed class NodeRuntime : IDisposable
         var startId = NodeBoot.DrawStartId(options, recovered);
         var boot = NodeBoot.Boot(options, recovered, startId, maxFeatureLevel, hasOnlyParts);
 
-        var queue = new RequestQueue();
+        var queue = new RequestQueue(options.Settings.Limits);
         Threads = NodeThreads.Create(options, queue);
         var stopwatch = NodeClock.Start(Threads.Node);
         var bootTime = boot.State.Now;
@@ -107,6 +107,7 @@ internal sealed class NodeRuntime : IDisposable
         {
             var transition = step(state, input);
             timing.OnStep(input, transition.State);
+            Clients.Queue.OnStep(input, transition.State);
             return transition;
         }
     }
