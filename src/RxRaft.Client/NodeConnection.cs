@@ -80,15 +80,15 @@ internal sealed class NodeConnection : IDisposable
     public void Send(ulong id, Request request, IReplyReceiver receiver)
     {
         request.Id = id;
-        var needsWindow = request is { Observe: null, Subscribe: null, HasRenew: false };
-        var cost = Credits.GetCost(GetFrameLength(request));
+        var length = GetFrameLength(request);
+        var needsWindow = request is { Observe: null, Subscribe: null, Ping: null, HasRenew: false } && length <= MaxFrameBytes;
         bool isAlone;
         lock (gate)
         {
             receivers.Add(id, receiver);
             ScheduleCheck(receiver.Deadline);
             isAlone = receiver is not CallbackReceiver && CountAndCheckIfAlone();
-            if (needsWindow && !window.TryAdmit(request, cost)) return;
+            if (needsWindow && !window.TryAdmit(request, Credits.GetCost(length))) return;
         }
 
         // A single caller writes at once, which is faster. The requests of many are written together, and so share their commit.

@@ -152,19 +152,37 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
 
     private async Task<ClientSession> FindOrOpenSession()
     {
-        // A claim needs a session that is newer than those of all earlier runs.
-        var idle = name.IsNone ? FindIdleSession() : null;
-        var next = idle ?? await streams.OpenSessionForRun(cancellationToken).ContinueInline();
+        for (var failures = 1; ; failures++)
+        {
+            // A claim needs a session that is newer than those of all earlier runs.
+            var idle = name.IsNone ? FindIdleSession() : null;
+            var next = idle ?? await streams.OpenSessionForRun(cancellationToken).ContinueInline();
 
-        // A restored cluster may have lost the first commands, and the next one would leave a gap.
-        if (earlierSession is not null && earlierSession.ClusterIdentity != next.ClusterIdentity) throw CreateExpired(earlierSession);
-        if (name.Case is not StreamName(var text)) return next;
+            // A restored cluster may have lost the first commands, and the next one would leave a gap.
+            if (earlierSession is not null && earlierSession.ClusterIdentity != next.ClusterIdentity) throw CreateExpired(earlierSession);
+            if (name.Case is not StreamName(var text) || await TryClaim(text, next).ContinueInline()) return next;
 
+            await requests.Pause(requests.CreateDeadline(), failures, cancellationToken).ContinueInline();
+        }
+    }
+
+    /// <returns>False if other new sessions have already pushed this one out of the cluster's table.</returns>
+    private async Task<bool> TryClaim(string text, ClientSession next)
+    {
         var claim = new Payload.ClaimStream(text, next.Id) { Previous = earlierSession?.Id ?? SessionId.None };
-        var count = await streams.ClaimForRun(claim, next, cancellationToken).ContinueInline();
+        long count;
+        try
+        {
+            count = await streams.ClaimForRun(claim, next, cancellationToken).ContinueInline();
+        }
+        catch (RaftRequestException failure) when (failure.Outcome is RequestOutcome.Rejected(RejectionCause.SessionExpired, _))
+        {
+            return false;
+        }
+
         if (earlierSession is null) source.Start = count;
         else if (count != source.Start + appliedCount) throw CreateExpired(earlierSession);
-        return next;
+        return true;
     }
 
     private static Exception CreateExpired(ClientSession session)
