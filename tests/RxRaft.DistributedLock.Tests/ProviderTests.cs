@@ -215,14 +215,32 @@ public sealed class ProviderTests
         Assert.ThrowsAny<OperationCanceledException>(() => locks.CreateLock("a").Acquire(cancellationToken: new(canceled: true)));
     }
 
+    [Fact]
+    public async Task Caller_of_a_release_that_times_out_does_not_continue_on_the_thread_that_renews()
+    {
+        using var locks = CreateInRealTime(lifetime: Seconds(1), losesReleases: true);
+        var handle = await locks.CreateLock("a").AcquireAsync();
+
+        var thread = await Task.Run(async () =>
+        {
+            await handle.DisposeAsync();
+            return Thread.CurrentThread.Name;
+        });
+
+        Assert.NotEqual("test", thread);
+    }
+
     /// <summary>For rules about threads, which virtual time does not have. Its group grants everything at once.</summary>
-    private static RaftLockProvider CreateInRealTime()
+    private static RaftLockProvider CreateInRealTime(TimeSpan? lifetime = null, bool losesReleases = false)
     {
         var timers = new LeaseScheduler("test");
-        var granted = Task.FromResult<LockResult>(new LockResult.Granted(1));
-        var connection = new LockConnection((_, _) => granted, _ => Task.CompletedTask, Observable.Never<Grant[]>());
+        var (granted, never) = (Task.FromResult<LockResult>(new LockResult.Granted(1)), new TaskCompletionSource<LockResult>().Task);
+        var connection = new LockConnection(
+            (command, token) => losesReleases && command is LockCommand.Release ? never.WaitAsync(token) : granted,
+            _ => Task.CompletedTask, Observable.Never<Grant[]>());
         var renewals = LeaseConnection.Create((_, _) => Task.FromResult<long[]>([]), connection.Propose, LockStateMachine.Instance, timers);
-        var keeper = new LeaseKeeper(renewals, Guid.Empty, "test", new() { Lifetime = TimeSpan.FromHours(1) }, 3, timers);
+        var options = new LeaseOptions { Lifetime = lifetime ?? TimeSpan.FromHours(1) };
+        var keeper = new LeaseKeeper(renewals, Guid.Empty, "test", options, renewalsPerLifetime: 3, timers);
         var metrics = new LockMetrics(meterFactory: null, NullLoggerFactory.Instance);
         return new(new(connection, keeper, timers, metrics), () =>
         {

@@ -5,6 +5,7 @@ using Microsoft.Extensions.Hosting;
 namespace RxRaft.DistributedLock;
 
 /// <summary>A holder in another process, in which no work item of the thread pool ever runs again. All connections use TLS.</summary>
+/// <remarks>In a voter, a caller also keeps the thread on which it has continued.</remarks>
 [Trait(Category.Name, Category.Slow)]
 public sealed class StarvationTests
 {

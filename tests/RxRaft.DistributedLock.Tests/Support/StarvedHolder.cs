@@ -7,7 +7,10 @@ using Microsoft.Extensions.Hosting;
 namespace RxRaft.DistributedLock;
 
 /// <summary>The program of <see cref="StarvationTests"/>: it takes a lock, and then blocks its whole thread pool for ever.</summary>
-/// <remarks>It answers each line of its input when a later renewal was confirmed, or the lock is lost.</remarks>
+/// <remarks>
+/// In a node, a caller also blocks after its <c>await</c>. The program answers each line of its input when a later renewal was confirmed,
+/// or the lock is lost.
+/// </remarks>
 internal static class StarvedHolder
 {
     public static void Main(string[] arguments)
@@ -17,6 +20,7 @@ internal static class StarvedHolder
         var handle = host.Services.GetRequiredService<RaftLockProvider>().CreateLock("a").Acquire();
         var lost = CancellationTokenSource.CreateLinkedTokenSource(handle.HandleLostToken).Token;
         GiveUpLeadership(host);
+        if (host.Services.GetService<RaftNode>() is { } node) BlockAfterAwait(node);
         BlockThreadPool();
         var probe = Task.Run(() => { });
         Console.WriteLine("held");
@@ -42,6 +46,19 @@ internal static class StarvedHolder
     {
         var node = host.Services.GetService<RaftNode>();
         while (node?.Status is { Role: NodeRole.Leader, Configuration.Voters.Count: > 1 }) node.TransferLeadershipAsync(new(2)).Wait();
+    }
+
+    private static void BlockAfterAwait(RaftNode node)
+    {
+        var (never, blocked) = (new ManualResetEvent(false), new ManualResetEvent(false));
+        _ = Task.Run(async () =>
+        {
+            // An answer that is already there does not move the caller.
+            while (Thread.CurrentThread.IsThreadPoolThread) await node.GetPart(LockStateMachine.Part).ReadStateAsync();
+            blocked.Set();
+            never.WaitOne();
+        });
+        blocked.WaitOne();
     }
 
     private static void BlockThreadPool()

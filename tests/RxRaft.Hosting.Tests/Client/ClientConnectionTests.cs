@@ -18,7 +18,7 @@ namespace RxRaft.Client;
 /// <summary>The limits of one connection at a node whose replies the test controls, in virtual time.</summary>
 public sealed class ClientConnectionTests : IDisposable
 {
-    private const int MaxPendingRequests = 1_024;
+    private const int MaxPendingRequests = 1_088;
 
     private readonly FakeHandler node;
     private readonly ConcurrentQueue<Reply> replies = new();
@@ -55,10 +55,10 @@ public sealed class ClientConnectionTests : IDisposable
     {
         client.Start(silenceTimeout: TimeSpan.FromSeconds(0.1), () => LinkUrgency.Urgent, _ => { });
         Serve(TimeSpan.FromHours(1));
-        Send(MaxPendingRequests, new() { Read = new() });
+        Flood(MaxPendingRequests, new() { Read = new() });
         for (var round = 1; round <= 4; round++)        // the client stays ahead of the node, so every credit is used again and again
         {
-            Send(MaxPendingRequests, round % 2 == 0 ? new() { Read = new() } : new() { Command = new() });
+            Flood(MaxPendingRequests, round % 2 == 0 ? new() { Read = new() } : new() { Command = new() });
             RunUntil(() => node.RequestCount >= round * MaxPendingRequests);
 
             Run(1_000);
@@ -68,7 +68,61 @@ public sealed class ClientConnectionTests : IDisposable
         }
 
         node.MayAnswer.SetResult();
-        RunUntil(() => replies.Count == 5 * MaxPendingRequests);
+        RunUntil(() => node.Values.Count == 5 * MaxPendingRequests);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(20_000)]
+    public void Renewal_is_answered_while_more_commands_wait_than_the_node_reads(int commandBytes)
+    {
+        Connect();
+        Send(2 * MaxPendingRequests, new() { Command = new() { Command_ = ByteString.CopyFrom(new byte[commandBytes]) } });
+        RunUntil(() => node.RequestCount >= Credits.Window / 2);
+
+        Send(1, new() { Renew = ByteString.Empty });
+
+        RunUntil(() => !replies.IsEmpty);
+    }
+
+    [Fact]
+    public void Read_does_not_wait_for_all_earlier_commands()
+    {
+        Connect();
+        Send(5 * Credits.Window, new() { Command = new() { Session = new() { Id = 1 } } });
+        Send(1, new() { Read = new() });
+        RunUntil(() => node.RequestCount == Credits.Window);
+
+        node.AnswerPendingRequests();
+
+        RunUntil(() => !node.ReadCounts.IsEmpty);
+    }
+
+    [Fact]
+    public void Abandoned_request_keeps_its_credit_until_its_reply()
+    {
+        Connect();
+        SendAndAbandonWindow();
+
+        Send(1, new() { Read = new() });
+        Run(1_000);
+        Assert.Empty(node.ReadCounts);
+        node.AnswerPendingRequests();
+
+        RunUntil(() => !node.ReadCounts.IsEmpty);
+    }
+
+    [Fact]
+    public void Abandoned_requests_that_never_get_a_reply_do_not_block_the_client_for_ever()
+    {
+        client.Start(TimeSpan.FromSeconds(2), () => LinkUrgency.Urgent, _ => { });
+        Serve(TimeSpan.FromHours(1));
+        SendAndAbandonWindow();
+
+        Send(1, new() { Read = new() });
+        Run(35_000);
+
+        Assert.Single(node.ReadCounts);
     }
 
     [Fact]
@@ -153,7 +207,7 @@ public sealed class ClientConnectionTests : IDisposable
     public void Connection_that_is_closed_while_the_node_does_not_read_ends()
     {
         Connect();
-        Send(MaxPendingRequests + 1, new() { Read = new() });
+        Flood(MaxPendingRequests + 1, new() { Read = new() });
         RunUntil(() => node.RequestCount == MaxPendingRequests);
 
         client.Dispose();
@@ -167,10 +221,7 @@ public sealed class ClientConnectionTests : IDisposable
     {
         node.ValueBytes = 1 << 20;
         node.MayAnswer.SetResult();
-        var requests = new SendBuffer();
-        for (var id = 1ul; id <= 2 * MaxPendingRequests; id++)
-            MessageWriter.WritePlainMessage(Proto.Kind.ClientRequest, new Request { Id = id, Read = new() }, requests);
-        clientSide.WriteControl(requests.WrittenMemory);
+        Flood(2 * MaxPendingRequests, new() { Read = new() });
 
         Serve(TimeSpan.FromSeconds(0.3));
         Run(351);
@@ -286,6 +337,27 @@ public sealed class ClientConnectionTests : IDisposable
         for (var i = 0; i < count; i++) client.Send(request, replies.Enqueue);
     }
 
+    /// <summary>Writes requests like a client that ignores the credits.</summary>
+    private void Flood(int count, Request request)
+    {
+        var frames = new SendBuffer();
+        for (var i = 0; i < count; i++)
+        {
+            request.Id = client.CreateId();
+            MessageWriter.WritePlainMessage(Proto.Kind.ClientRequest, request, frames);
+        }
+
+        clientSide.WriteControl(frames.WrittenMemory);
+    }
+
+    /// <summary>Uses all credits for commands, and stops waiting for their replies.</summary>
+    private void SendAndAbandonWindow()
+    {
+        var commands = Enumerable.Range(0, Credits.Window).Select(_ => client.Send(new() { Command = new() }, replies.Enqueue)).ToList();
+        RunUntil(() => node.RequestCount == Credits.Window);
+        commands.ForEach(command => command.Dispose());
+    }
+
     private sealed class DeadlineReceiver(long deadline, Action onOverdue) : IReplyReceiver
     {
         public long Deadline => deadline;
@@ -332,7 +404,9 @@ public sealed class ClientConnectionTests : IDisposable
         public Reply GetStatus() => new() { Status = new() };
 
         public async Task<Func<Reply>> ExecuteAsync(Request request, ClientVersion client, CancellationToken cancellationToken) =>
-            request.Ping is not null ? GetStatus : await AnswerAsync(count: 1, cancellationToken).ContinueInline();
+            request.Ping is not null ? GetStatus
+            : request.HasRenew ? () => new() { Value = new() }
+            : await AnswerAsync(count: 1, cancellationToken).ContinueInline();
 
         public async Task EnqueueAsync(Command command, ClientVersion client, ReplyTarget target, CancellationToken cancellationToken) =>
             target.Send(await AnswerAsync(count: 1, cancellationToken).ContinueInline());

@@ -180,6 +180,16 @@ public sealed class NamedStreamTests : IDisposable
     }
 
     [Fact]
+    public void Stream_opens_another_session_if_other_streams_push_out_its_new_one()
+    {
+        Start(limits: new() { MaxSessions = 8 });
+
+        var streams = Enumerable.Range(0, 16).Select(number => Leader.ProposeStream($"{number}", _ => Observable.Return(Importer.Ignored)));
+
+        Assert.Equal(16, Run(streams.Merge()));
+    }
+
+    [Fact]
     public void Exception_of_the_function_reaches_the_caller()
     {
         Start();
@@ -204,12 +214,12 @@ public sealed class NamedStreamTests : IDisposable
         return Assert.IsType<RequestOutcome.Rejected>(cause.Outcome);
     }
 
-    private void Start(ulong seed = 1)
+    private void Start(ulong seed = 1, Limits? limits = null)
     {
         var options = SimulatedClusterOptions.Create(3, seed).WithStateMachine(new Importer());
         options = options with
         {
-            Settings = options.Settings with { SessionLifetime = 10 * Second, Limits = new() { MaxNamedStreams = 1 } },
+            Settings = options.Settings with { SessionLifetime = 10 * Second, Limits = limits ?? new() { MaxNamedStreams = 1 } },
             CustomizeNode = node => node with { RequestTimeout = 2 * Second },
         };
         cluster?.Dispose();

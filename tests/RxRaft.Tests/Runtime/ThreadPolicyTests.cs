@@ -12,6 +12,7 @@ namespace RxRaft.Tests;
 public sealed class ThreadPolicyTests : IAsyncLifetime
 {
     private const string Reader = "reader", StateMachineThread = "raft S1 state machine", ContinuationThread = "raft S1 continuations";
+    private const string ReplyThread = "raft S1 replies";
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
@@ -228,6 +229,41 @@ public sealed class ThreadPolicyTests : IAsyncLifetime
         Assert.Equal(("pool", "pool"), (await waiting.ThreadName, await next.ThreadName));
         slow.Release();
         await EventuallyRunsOn(ContinuationThread, policy.RunContinuation);
+    }
+
+    [Fact]
+    public async Task Internal_request_continues_without_the_thread_pool_while_a_client_blocks()
+    {
+        using var slow = BlockContinuationThread();
+        var probe = new Probe();
+
+        await ApplyOnReader(() => policy.Internal.RunContinuation(probe));
+
+        Assert.Equal(ReplyThread, await probe.ThreadName);
+    }
+
+    [Fact]
+    public void Internal_request_reaches_its_step_while_a_client_blocks()
+    {
+        using var slow = BlockContinuationThread();
+        requests.WaitingClients.Add(2);
+        requests.Add(InputQueueTests.CreateProposal(1).Payload);
+
+        policy.Internal.OnRequestQueued();
+
+        Assert.True(SpinWait.SpinUntil(() => !steps.IsEmpty, Timeout));
+        Assert.Equal(ReplyThread, Assert.Single(steps).Thread);
+    }
+
+    [Fact]
+    public async Task Internal_request_continues_after_the_stop()
+    {
+        var probe = new Probe();
+        await policy.StopAsync().WaitAsync(Timeout);
+
+        policy.Internal.RunContinuation(probe);
+
+        Assert.Equal("pool", await probe.ThreadName);
     }
 
     /// <remarks>A program that continues there and never returns must not cost each later request a step of its own.</remarks>

@@ -28,8 +28,8 @@ public sealed class CreditsTests
     {
         run.Given(new Exhausted(Cost: 2));
 
-        Assert.Empty(run.When(new Returned(InUse: 1_023)));
-        Assert.Equal([ResumeReading], run.When(new Returned(InUse: 1_022)));
+        Assert.Empty(run.When(new Returned(InUse: 1_087)));
+        Assert.Equal([ResumeReading], run.When(new Returned(InUse: 1_086)));
     }
 
     [Fact]
@@ -45,7 +45,7 @@ public sealed class CreditsTests
     {
         run.Given(new Exhausted(Cost: 2));
         run.WaitUntil(100);
-        run.Given(new Returned(InUse: 1_023));
+        run.Given(new Returned(InUse: 1_087));
 
         Assert.Equal([(150, SendStatus), (200, SendStatus), (250, TimeOut)], run.WaitUntil(250));
     }
