@@ -14,7 +14,8 @@ internal sealed class RequestWindow(Func<ulong, bool> isAwaited)
     /// <summary>A command that its caller has given up may never get a reply. So after this time without any, the window opens.</summary>
     private static readonly TimeSpan MaxStall = TimeSpan.FromSeconds(30);
 
-    private readonly FairQueue<(string? Part, ulong Session), (Request Request, int Cost)> waiting = new(held => isAwaited(held.Request.Id));
+    private readonly FairQueue<(string? Part, ulong Session), (Request Request, int Cost)> waiting =
+        new(held => isAwaited(held.Request.Id));
     private readonly Dictionary<ulong, int> costs = [];
     private int inUse;
     private MonotonicTime? stalledSince;

@@ -32,7 +32,7 @@ public sealed record Limits
 
     /// <summary>
     /// The maximum number of entries, committed or not, that the state machine has not applied yet, plus the proposals that
-    /// the node has forwarded or holds back. Default: 16,384.
+    /// the node has forwarded or holds back. As many commands of each session may wait for a slow state machine. Default: 16,384.
     /// </summary>
     public int MaxPendingProposals { get; init; } = 16_384;
 
