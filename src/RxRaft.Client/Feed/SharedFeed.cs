@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Reactive.Concurrency;
 using System.Reactive.Disposables;
 using System.Reactive.Linq;
@@ -11,6 +12,7 @@ namespace RxRaft.Client;
 /// subscription of its own only while the shared one cannot serve it: until its first mark, which must be newer than the reader, and while
 /// it is behind the window. A slow reader therefore has no queue, and delays no other.
 /// </remarks>
+[SuppressMessage("Design", "CA1001", Justification = "Its subscription and its timer end with the client")]
 internal sealed class SharedFeed<TState, TCommand, TResult>(RemoteFeed<TState, TCommand, TResult> feed, RequestSender sender)
 {
     /// <summary>After this time, a state that has changed is downloaded again. A page should not begin with a long history.</summary>

@@ -33,8 +33,6 @@ internal sealed record KnownFault(string Name, string[] Causes, string[] Rules)
             "acknowledged commands stay", "acknowledged commands of a part stay", "settings never go back", "one compare-and-set wins",
             "work ends before it starts elsewhere", "fencing tokens grow",
         ]),
-        new("limit-leader-low-disk-stops-workers", ["low disk", "full disk"], [Requests, Readiness, LockReport]),
-        new("load-batch-loses-own-lock", ["burst of requests"], ["a holder keeps its lock while nothing fails"]),
     ];
 
     public bool MayExplain(SwarmFailure failure, SwarmResult run) => Rules.Contains(failure.Rule) && Causes.Intersect(run.Troubles).Any();

@@ -11,7 +11,8 @@ internal sealed record RedialPace(DialSettings Settings, Randomness Random)
     /// <summary>Whether any attempt has succeeded so far.</summary>
     public bool HasConnected { get; private init; }
 
-    private MonotonicTime NextAttempt { get; init; }
+    /// <summary>The earliest time for an attempt while no handshake runs.</summary>
+    public MonotonicTime NextAttempt { get; private init; }
 
     /// <summary>None if the running handshakes have begun before the latest sign of the other process.</summary>
     private Option<MonotonicTime> LastHandshakeStart { get; init; }

@@ -169,14 +169,13 @@ public static class Troubles
     [
         Crash, Kill, Stop, CrashWithinStep, Outage, Pause, Suspend, Isolation, Partition, OneWayCut, LossyNetwork, SlowHandshakes,
         SlowDisk, WrongClock, LeadershipTransfer, Snapshots, RollingRestart, FullRestart, MemberChange, LostDisk,
-        CrashLoop, StalledApply, DamagedSnapshot,
+        CrashLoop, LowDisk, FullDisk, StalledApply, DamagedSnapshot,
     ];
 
     /// <summary>All built-in troubles except <see cref="RollbackWithoutLimit"/>, which is a mistake with most releases.</summary>
     public static IReadOnlyList<Trouble> All { get; } =
     [
-        .. Default, ReusedAddress, LowDisk, FullDisk, Burst,
-        Upgrade, Rollback, Restore, Recovery, CopyForTests,
+        .. Default, ReusedAddress, Burst, Upgrade, Rollback, Restore, Recovery, CopyForTests,
     ];
 
     private static bool HasThreeNodes(SwarmDefinition swarm) => swarm.Nodes!.Count >= 3;
