@@ -12,6 +12,7 @@ internal sealed class SwarmRun : IDisposable
     private readonly ProgressJudge progress;
     private readonly HonestyJudge honesty;
     private readonly List<Site> sites;
+    private string? mistake;        // of the test, so it needs no story
 
     private SwarmRun(SwarmCase test, Swarm swarm, Action<string>? trace)
     {
@@ -57,7 +58,8 @@ internal sealed class SwarmRun : IDisposable
         {
             run.Story.Fail(SwarmJudge.Safety, "the code of the test does not throw", $"{failure}");
         }
-        if (run.Story.Failures is [] && test.Omitted.IsEmpty) run.RequireCallers();
+        if (run.mistake is { } mistake && test.Omitted.IsEmpty) throw new InvalidOperationException(mistake);
+
         var begun = run.Site.Incidents.ConvertAll(incident => incident.Plan);
         return new(run.Story, run.Schedule.Plan, begun, run.Now, run.Site.Cluster.EffectCount);
     }
@@ -106,14 +108,15 @@ internal sealed class SwarmRun : IDisposable
     private static string GetRule(PropertyViolationException violation) =>
         violation is { InnerException: not null, Property: not VirtualProcess.ServiceHealth } ? "no node halts" : violation.Property;
 
-    /// <summary>At the end, because a selection may depend on what happens to the processes.</summary>
-    private void RequireCallers()
+    /// <summary>Call it late, because a selection may depend on what happens to the processes.</summary>
+    /// <returns>The text of the error; null if each source of requests has a process.</returns>
+    private string? FindRequestsWithoutProcess()
     {
-        foreach (var (index, source) in Site.Swarm.Definition.Requests.Index())
-            if (!Site.Callers.Exists(caller => ReferenceEquals(caller.Source, source) && caller.IsSelected))
-                throw new InvalidOperationException(
-                    $"Call {index + 1} of {nameof(Swarm.WithRequests)} has sent no request, because its 'at' selects no process: "
-                    + $"let it select at least one of {string.Join(", ", Site.Deployed)}");
+        var index = Site.Swarm.Definition.Requests
+            .FindIndex(source => !Site.Callers.Exists(caller => ReferenceEquals(caller.Source, source) && caller.IsSelected));
+        return index < 0 ? null
+            : $"Call {index + 1} of {nameof(Swarm.WithRequests)} has sent no request, because its 'at' selects no process: "
+                + $"let it select at least one of {string.Join(", ", Site.Deployed)}";
     }
 
     private void PlayPhases()
@@ -132,6 +135,7 @@ internal sealed class SwarmRun : IDisposable
         }
         if (Story.Failures is not []) return;
 
+        mistake = FindRequestsWithoutProcess();     // before the idle end, which removes the callers
         honesty.RequireSilence();
         progress.RequireIdleLog();
     }

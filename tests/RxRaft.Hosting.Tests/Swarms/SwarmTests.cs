@@ -96,6 +96,10 @@ public sealed class SwarmTests
         Swarm.Evaluate(seed: 1, swarm => swarm.WithCounter().WithRequests(IncrementAsync, at: one => one.HasNextRelease)).Failures);
 
     [Fact]
+    public void Requests_that_an_idle_end_has_stopped_are_not_refused() =>
+        Assert.Empty(Swarm.Evaluate(seed: 1, swarm => swarm.WithCounter().WithRequests(IncrementAsync).WithIdleEnd(() => { })).Failures);
+
+    [Fact]
     public void Async_function_is_refused() => Assert.Throws<ArgumentException>(() => Swarm.Run(seed: 1, async _ => await Task.Yield()));
 
     [Fact]
