@@ -95,6 +95,7 @@ internal static class LeaderFitness
         Impairment.StalledDisk =>
             $"a write to its disk has not ended for {TextFormat.Milliseconds(state.Now - state.Storage.SlowWriteStart)}",
         Impairment.SaturatedStateMachine => "its state machine is far slower",
-        Impairment.None or _ => throw Unreachable.Case(impairment),
+        Impairment.None => throw Unreachable.Case(impairment),
+        _ => throw Unreachable.Case(impairment),
     };
 }
