@@ -35,7 +35,7 @@ public sealed class OverloadTests : IDisposable
     {
         SendBurst(place);
 
-        var handle = cluster.Await(Invoke(place, AcquireAsync), Seconds(2));
+        var handle = cluster.Await(Invoke(place, AcquireAsync), Seconds(3));
         cluster.RunFor(Seconds(12));
 
         Assert.False(handle.HandleLostToken.IsCancellationRequested);

@@ -9,7 +9,8 @@ internal readonly record struct ApplyCapacity()
 {
     public const int InitialCommands = 64;
 
-    public static readonly TimeSpan Budget = TimeSpan.FromMilliseconds(250);
+    /// <summary>Twice the wait that shows saturation. With less, a leader that is far slower than its followers would stay.</summary>
+    public static readonly TimeSpan Budget = TimeSpan.FromMilliseconds(500);
 
     /// <summary>A snapshot advances the applied index, but shows nothing about commands.</summary>
     private const int MaxGrowth = 4;

@@ -88,7 +88,7 @@ internal sealed class RequestQueue(Limits? limits = null)
         {
             if (command is null || throttle.TryAdmit(command.Request.Session))
             {
-                AddProposal(payload);
+                AddAdmitted(payload);
                 return;
             }
 
@@ -96,6 +96,16 @@ internal sealed class RequestQueue(Limits? limits = null)
         }
 
         AnswerBusy(command.Request, pending);
+    }
+
+    /// <summary>Adds a proposal that need not wait: it is no command, or the throttle has admitted it.</summary>
+    public void AddAdmitted(Payload payload)
+    {
+        lock (gate)
+        {
+            var command = payload as Payload.Command;
+            if (!TryPack(command?.Request, command?.Key, command?.Bytes ?? default)) proposals.Add(new(payload));
+        }
     }
 
     /// <summary>Emits the waiting commands for which a step has made room. Call it within that step.</summary>
@@ -118,7 +128,7 @@ internal sealed class RequestQueue(Limits? limits = null)
     {
         lock (gate)
         {
-            while (throttle.TryTake(out var command)) AddProposal(command);
+            while (throttle.TryTake(out var command)) AddAdmitted(command);
             EndPacked();
             var propose = proposals.Count > 0 ? new Input.Propose(proposals.ToArray().AsSeq()) : null;
             var read = reads.Count > 0 ? new Input.Read(reads.ToArray().AsSeq()) : null;
@@ -130,12 +140,6 @@ internal sealed class RequestQueue(Limits? limits = null)
             if (propose is not null) inputs.OnNext(propose);
             if (read is not null) inputs.OnNext(read);
         }
-    }
-
-    private void AddProposal(Payload payload)
-    {
-        var command = payload as Payload.Command;
-        if (!TryPack(command?.Request, command?.Key, command?.Bytes ?? default)) proposals.Add(new(payload));
     }
 
     private bool TryHold(Payload.Command command, IPendingRequest attempt, PendingRequests pending)

@@ -8,11 +8,11 @@ using System.Threading.Tasks;
 
 namespace RxRaft.Tests;
 
-/// <summary>A node keeps in the log only what it applies in a quarter of a second. In virtual time.</summary>
+/// <summary>A node keeps in the log only what it applies in half a second. In virtual time.</summary>
 public sealed class BacklogTests : IDisposable
 {
-    /// <summary>Half a second of slow commands.</summary>
-    private const ulong ShortBacklog = 100;
+    /// <summary>Three quarters of a second of slow commands.</summary>
+    private const ulong ShortBacklog = 150;
 
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1), SlowCommand = TimeSpan.FromMilliseconds(5);
 
@@ -49,7 +49,7 @@ public sealed class BacklogTests : IDisposable
 
         cluster.RunFor(7 * Second);
 
-        Assert.InRange(Leader.State.Log.LastIndex.Value - Leader.State.LastApplied.Value, 0UL, 5UL);
+        Assert.InRange(Leader.State.Log.LastIndex.Value - Leader.State.LastApplied.Value, 0UL, 8UL);
     }
 
     [Fact]
@@ -115,7 +115,7 @@ public sealed class BacklogTests : IDisposable
 
         var result = Observable.Return(1).ProposeTo(Leader).ToTask();
 
-        Assert.InRange(Await(result, Second), 1, 2 * (int)ShortBacklog);
+        Assert.InRange(Await(result, 2 * Second), 1, 2 * (int)ShortBacklog);
     }
 
     [Fact]
@@ -128,7 +128,7 @@ public sealed class BacklogTests : IDisposable
         var (last, excess) = (Leader.TryProposeAsync(1), Leader.TryProposeAsync(1));
 
         Assert.Equal(new RequestOutcome<int>.Busy("MaxPendingProposals is 100"), Await(excess, SlowCommand));
-        Assert.True(Await(last, Second).IsApplied);
+        Assert.True(Await(last, 2 * Second).IsApplied);
     }
 
     [Fact]

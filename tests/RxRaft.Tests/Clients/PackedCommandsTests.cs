@@ -14,8 +14,8 @@ public sealed class PackedCommandsTests
         var (queue, inputs) = (new RequestQueue(), new List<Input>());
         queue.Inputs.Subscribe(inputs.Add);
         queue.AddRead(Request(1));
-        queue.Add(new Payload.Command(Request(2), 1, default));
-        queue.Add(new Payload.Command(Request(3), 1, default));
+        queue.AddAdmitted(new Payload.Command(Request(2), 1, default));
+        queue.AddAdmitted(new Payload.Command(Request(3), 1, default));
         queue.AddRead(Request(4));
 
         queue.Flush();
@@ -175,7 +175,7 @@ public sealed class PackedCommandsTests
         foreach (var (number, payload) in payloads.Index())
         {
             if (number % 100 == 50) queue.Store([1, 2, 3]);     // the command of another thread, or one that cannot be deserialized
-            queue.Add(payload is Payload.Command command ? command with { Bytes = queue.Store(command.Bytes.Span) } : payload);
+            queue.AddAdmitted(payload is Payload.Command command ? command with { Bytes = queue.Store(command.Bytes.Span) } : payload);
         }
         queue.Flush();
         return proposals;

@@ -10,13 +10,6 @@ internal static class PendingRequestsExtensions
         return requests.TryAdd(request) ? request : throw new InvalidOperationException($"Request {request.Request} is already pending");
     }
 
-    /// <summary>Queues a proposal whose answer nobody reads.</summary>
-    public static void Add(this RequestQueue queue, Payload payload)
-    {
-        var pending = new PendingRequests(_ => { });
-        queue.Add(payload, pending.Add<int>(new Proposal(payload).Request), pending);
-    }
-
     public static AwaitedRequest<T> Add<T>(this PendingRequests requests, RequestId request) =>
         requests.AddAttempt(new AwaitedRequest<T>(request));
 

@@ -247,7 +247,7 @@ public sealed class ThreadPolicyTests : IAsyncLifetime
     {
         using var slow = BlockContinuationThread();
         requests.WaitingClients.Add(2);
-        requests.Add(InputQueueTests.CreateProposal(1).Payload);
+        requests.AddAdmitted(InputQueueTests.CreateProposal(1).Payload);
 
         policy.Internal.OnRequestQueued();
 
@@ -394,7 +394,7 @@ public sealed class ThreadPolicyTests : IAsyncLifetime
     private void Propose(int number)
     {
         requests.WaitingClients.Add(1);
-        requests.Add(InputQueueTests.CreateProposal((ulong)number).Payload);
+        requests.AddAdmitted(InputQueueTests.CreateProposal((ulong)number).Payload);
         policy.OnRequestQueued();
     }
 

@@ -71,10 +71,10 @@ public sealed class ServedCreditTests
         server.Applying.Pause(TimeSpan.FromMilliseconds(recovers ? 1_500 : timeout + 1_000));
         client.Send(commands[0]);
         world.Run(50);
-        var last = client.Send([.. Enumerable.Range(0, 1_010).Select(_ => new Request { Read = new() }), .. commands[1..]]);
+        var last = client.Send([.. Enumerable.Range(0, 1_074).Select(_ => new Request { Read = new() }), .. commands[1..]]);
         client.Statuses.Clear();
         world.Run(1_000);
-        world.CheckRange(server.Watch.StartedAttempts, 11, 11, "A client has 1,024 credits, and 16 KiB cost one more");
+        world.CheckRange(server.Watch.StartedAttempts, 11, 11, "A client has 1,088 credits, and 16 KiB cost one more");
         world.CheckRange(client.Statuses.Count, 18, 23, "A node that does not read sends statuses");
         if (recovers) world.Await(() => last is [{ Value: not null }], 500, "Reading resumes when credits return");
         else world.Await(() => client.Line.HasEnded, timeout - 1_000, timeout - 900, "A wait for credits ends after FrameTimeout");
@@ -91,7 +91,7 @@ public sealed class ServedCreditTests
         var costly = client.CreateCommand(800_000);
         world.Sockets.BufferBytes = 32_000;
         server.PathTo(client.Host).BytesPerSecond = 70_000;
-        client.Send([.. Enumerable.Range(0, 1_030).Select(_ => new Request { ReadStale = new() }), costly]);
+        client.Send([.. Enumerable.Range(0, 1_094).Select(_ => new Request { ReadStale = new() }), costly]);
         world.Await(() => server.Watch.StartedAttempts == 1, world.Plan.FrameTimeout + 400, 8_000, "Slow progress is no silence");
         world.Run(1_000);
         world.Check(server.Transport.Clients.Count == 1, "The wait for credits is no silence");

@@ -110,7 +110,7 @@ public sealed class ServedLimitTests
             server.Applying.Pause(TimeSpan.FromMilliseconds(world.Plan.FrameTimeout - 500));
             client.Send(CreateCommand(16_383), CreateCommand(16_384));
             world.Run(50);
-            var reads = Enumerable.Range(0, 1_020).Select(_ => new Request { Read = new() });
+            var reads = Enumerable.Range(0, 1_084).Select(_ => new Request { Read = new() });
             var last = client.Send([.. reads, client.CreateCommand(), client.CreateCommand()]);
             world.Run(200);
             world.CheckRange(server.Watch.StartedAttempts - before, 3, 3, "Each request returns the credits that it has cost");
