@@ -62,12 +62,12 @@ public sealed class OverloadTests : IDisposable
     public void Renewals_need_no_command(Place place)
     {
         var handle = cluster.Await(Invoke(place, AcquireAsync));
-        cluster.RunFor(Seconds(2));
-        var before = cluster[leader].GetPart(LockStateMachine.Part).ReadStale().State;
+        cluster.RunFor(Seconds(12));        // beyond the first deadline of the lease
+        var before = cluster[leader].Status.AppliedIndex;
 
         cluster.RunFor(Seconds(15));
 
-        Assert.Same(before, cluster[leader].GetPart(LockStateMachine.Part).ReadStale().State);
+        Assert.Equal(before, cluster[leader].Status.AppliedIndex);
         Assert.False(handle.HandleLostToken.IsCancellationRequested);
     }
 
