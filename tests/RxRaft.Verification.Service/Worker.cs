@@ -13,6 +13,20 @@ internal sealed class CounterOptions
     public long Copy { get; set; }
 }
 
+/// <summary>Takes at least 1 ms for a command, so that a burst is a backlog of many seconds.</summary>
+internal sealed class SlowCounter : JsonStateMachine<long, int, long>
+{
+    private static readonly ManualResetEvent Never = new(initialState: false);
+
+    public override long InitialState => 0;
+
+    public override (long State, long Result) Apply(long state, int command, ApplyContext context)
+    {
+        Never.WaitOne(millisecondsTimeout: 1);
+        return (state + command, state + command);
+    }
+}
+
 /// <summary>Works on partitions, takes a lock and reads settings, at a node or in a client. Sends all of that to a store.</summary>
 internal sealed class Worker(
     IConfiguration configuration, RaftWorkers workers, RaftLockProvider locks, IOptionsMonitor<CounterOptions> options) : BackgroundService
@@ -22,11 +36,16 @@ internal sealed class Worker(
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(100);
     private static readonly HttpClient Http = new(new SocketsHttpHandler { UseProxy = false });
 
+    private static volatile bool isSick;
+    private static volatile Task<int> burst = Task.FromResult(0);
+
     public static WebApplication Build(WebApplicationBuilder builder)
     {
         var section = builder.Configuration.GetSection("Raft");
         var leases = new LeaseOptions { Lifetime = builder.Configuration.GetValue<TimeSpan>("Lifetime") };
-        RaftClusterBuilder cluster = section["Id"] is null ? builder.Services.AddRaftClient(section) : builder.Services.AddRaft(section);
+        var cluster = section["Id"] is null
+            ? builder.Services.AddRaftClient(section, new SlowCounter())
+            : builder.Services.AddRaft(section, new SlowCounter()).ServeClients();
         cluster.AddWorkers(leases).AddLocks(leases).AddSettings();
         builder.Services.AddHostedService<Worker>().AddOptions<CounterOptions>().BindConfiguration("Counter");
         if (cluster is RaftBuilder) builder.UseRaftEarlyStart();
@@ -35,6 +54,9 @@ internal sealed class Worker(
         app.UseRaftProblems();
         app.MapGet("/is-leader", () => app.Services.GetRequiredService<RaftNode>().Status.Role is NodeRole.Leader);
         app.MapPost("/counter", IncrementAsync);
+        app.MapPost("/sick", (bool value) => isSick = value);
+        app.MapPost("/burst", (int count, IRaftClient<long, int, long> counter) => { burst = SendBurstAsync(counter, count); });
+        app.MapGet("/burst", async () => burst.IsCompleted ? Results.Text($"{await burst}") : Results.Accepted());
         return app;
     }
 
@@ -63,6 +85,15 @@ internal sealed class Worker(
         return await settings.ChangeAsync(change) ? Results.Text(next) : Results.Conflict();
     }
 
+    /// <returns>The number of commands with a result. The others have timed out, since they all wait at once.</returns>
+    private static async Task<int> SendBurstAsync(IRaftClient<long, int, long> counter, int count)
+    {
+        await Task.Yield();
+        var commands = Enumerable.Range(0, count).Select(_ => counter.ProposeAsync(1)).ToList<Task>();
+        await Task.WhenAll(commands).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return commands.Count(command => command.IsCompletedSuccessfully);
+    }
+
     private async Task UseLockAsync(CancellationToken stopping)
     {
         while (true)
@@ -76,13 +107,17 @@ internal sealed class Worker(
     private async Task WorkAsync(string resource, long token, int steps, CancellationToken stop)
     {
         using var timer = new PeriodicTimer(Step);
-        await SendAsync($"write/{resource}/{token}");
+        await WriteAsync(resource, token);
         for (var step = 0; step < steps && !stop.IsCancellationRequested; step++)
         {
             await timer.WaitForNextTickAsync(CancellationToken.None);
-            await SendAsync($"write/{resource}/{token}");
+            await WriteAsync(resource, token);
         }
     }
+
+    private Task WriteAsync(string resource, long token) => isSick && resource != "lock"
+        ? throw new IOException("This process cannot reach the store of its partitions")
+        : SendAsync($"write/{resource}/{token}");
 
     private async Task FollowSettingsAsync(CancellationToken stopping)
     {

@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using System.Diagnostics;
 using System.IO;
 using System.Linq;
@@ -21,9 +22,10 @@ internal static class RealWorkers
         var store = new FencedStore(() => clock.Elapsed);
         using var server = new StoreServer(store);
         using var firewall = new Firewall(voters);
-        var hasEnded = false;
+        var (hasEnded, disks) = (false, new List<string>());
         try
         {
+            foreach (var voter in Environment.IsPrivilegedProcess ? voters : []) disks.Add(await MountDiskAsync(voter.DataDirectory));
             await new WorkersScenario(voters, clients, firewall, store, server.Url).RunAsync(rounds);
             hasEnded = true;
         }
@@ -34,14 +36,23 @@ internal static class RealWorkers
         finally
         {
             foreach (var process in processes) process.Dispose();
+            foreach (var disk in disks) await Programs.Create("umount", "--lazy", disk).RunAsync();
         }
 
         var audit = store.Audit;
         var hasPassed = hasEnded && audit.IsClean;
         foreach (var problem in audit.Overlaps.Concat(audit.StaleSettings).Take(10)) Console.WriteLine(problem);
         if (hasPassed) Directory.Delete(directory, recursive: true);
-        else Console.WriteLine($"The logs and the data of the processes are in {directory}");
+        else Console.WriteLine($"The logs of the processes are in {directory}");
         Console.WriteLine($"{(hasPassed ? "" : "FAILED: ")}{audit}");
         return hasPassed;
+    }
+
+    /// <summary>A file system in memory, which the scenario can fill without harm. Its data ends with it.</summary>
+    private static async Task<string> MountDiskAsync(string path)
+    {
+        Directory.CreateDirectory(path);
+        await Programs.Create("mount", "-t", "tmpfs", "-o", "size=512m", "tmpfs", path).RunAsync();
+        return path;
     }
 }

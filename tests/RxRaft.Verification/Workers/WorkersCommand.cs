@@ -4,8 +4,9 @@ namespace RxRaft.Verification.Workers;
 internal static class WorkersCommand
 {
     private const string Description = """
-        Kills, pauses, stops and cuts off workers and nodes. A store outside the cluster checks their fencing tokens.
-        They are real processes. That takes a few minutes, and needs Linux.
+        Kills, pauses, stops, cuts off and overloads workers and nodes, lets work throw, and fills a disk.
+        They are real processes, and a store outside the cluster checks their fencing tokens.
+        That takes a few minutes, and needs Linux. The full disk needs root, and is left out otherwise.
         Exit codes: 0 no failure, 1 a failure, 2 invalid arguments.
         """;
 

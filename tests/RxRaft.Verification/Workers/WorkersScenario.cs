@@ -1,5 +1,6 @@
 using System.Collections.Generic;
 using System.Globalization;
+using System.IO;
 using System.Linq;
 using System.Threading;
 using System.Threading.Tasks;
@@ -12,6 +13,8 @@ internal sealed class WorkersScenario(ServiceNode[] voters, ServiceNode[] client
 {
     /// <summary>Neither five nor six processes get equal shares.</summary>
     private const int Partitions = 16;
+
+    private const int BurstSize = 15_000;
 
     private static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(5);
 
@@ -40,6 +43,10 @@ internal sealed class WorkersScenario(ServiceNode[] voters, ServiceNode[] client
                 await DisturbAsync("Cut off", candidates, victim => Do(() => firewall.CutOff(victim)), _ => Do(firewall.Heal));
             }
 
+            await FillDiskAsync();
+            await SickenAsync(clients[round % clients.Length]);
+            await OverloadAsync(clients[0]);
+            await OverloadAsync(voters.Except([await FindLeaderAsync(voters)]).First());
             await KillClusterAsync();
         }
 
@@ -76,6 +83,51 @@ internal sealed class WorkersScenario(ServiceNode[] voters, ServiceNode[] client
 
         await end(victim);
         await WaitForRecoveryAsync();
+    }
+
+    /// <summary>Each voter has a small disk of its own. Another file fills that of the leader.</summary>
+    private async Task FillDiskAsync()
+    {
+        if (!Environment.IsPrivilegedProcess)
+        {
+            BeginStep("Leave out the full disk: only root can mount one");
+            return;
+        }
+
+        var victim = await FindLeaderAsync(voters);
+        BeginStep($"Fill the disk of the leader {victim}");
+        var filler = Path.Combine(victim.DataDirectory, "filler");
+        await Programs.Create("sh", "-c", "cat /dev/zero > \"$0\" 2> /dev/null || true", filler).RunAsync();
+        PrintEvidence("store", $"{await FindLeaderAsync(voters.Except([victim]))} leads");
+        await WaitForRecoveryAsync();
+        PrintEvidence("store", $"{DescribeShares()}; the lock and the settings work");
+        File.Delete(filler);
+    }
+
+    private async Task SickenAsync(ServiceNode victim)
+    {
+        BeginStep($"Let the work of the client {victim} throw on all partitions");
+        var since = store.Now;
+        healthy = [.. Nodes.Where(process => process != victim)];
+        Expect(await victim.SendAsync("/sick?value=true", body: ""), 200, "true");
+        await WaitForBalanceAsync();
+        PrintEvidence("store", $"{DescribeShares()} after {(store.Now - since).TotalSeconds:0.0} s");
+
+        Expect(await victim.SendAsync("/sick?value=false", body: ""), 200, "false");
+        await WaitForRecoveryAsync();
+    }
+
+    private async Task OverloadAsync(ServiceNode sender)
+    {
+        BeginStep($"Let {sender} send {BurstSize} commands at once, each of which takes 1 ms");
+        var (since, moves, locks) = (store.Now, store.Audit.Moves, store.Audit.Locks);
+        Expect(await sender.SendAsync($"/burst?count={BurstSize}", body: ""), 200, "");
+        var answered = await WaitForAnswerAsync(sender, "/burst", 200, @"^\d+$");
+        await WaitForBalanceAsync();
+        if (store.Audit.Moves != moves) throw new DeployException($"{store.Audit.Moves - moves} partitions have moved under load");
+
+        var seconds = (store.Now - since).TotalSeconds;
+        PrintEvidence("store", $"{answered} answered in {seconds:0.0} s, no move, {store.Audit.Locks - locks} turns with the lock");
     }
 
     private async Task KillClusterAsync()
@@ -164,7 +216,8 @@ internal sealed class WorkersScenario(ServiceNode[] voters, ServiceNode[] client
             ? [.. voters.Select((voter, index) => $"Addresses:{index}={firewall.GetAddress(voter)}")]
             :
             [
-                $"Id={process.Id}", $"Listen={process.RaftEndPoint}", $"DataDirectory={process.DataDirectory}",
+                $"Id={process.Id}", $"Listen={process.RaftEndPoint}",
+                $"DataDirectory={Path.Combine(process.DataDirectory, "raft")}",
                 "Snapshots:Entries=200",        // so that nodes restart from snapshots
                 .. voters.Select(voter => $"Peers:{voter.Id}={firewall.GetAddress(voter)}"),
             ];
