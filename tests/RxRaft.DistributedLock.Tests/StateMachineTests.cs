@@ -331,8 +331,8 @@ public sealed class StateMachineTests
                 foreach (var (number, token) in claims)
                 {
                     var key = new LeaseId(holder, number);
-                    if (!deadlines.ContainsKey(key)) refused.Add(number);
-                    else if (token < required[key]) outdated.Add(number);
+                    if (!required.TryGetValue(key, out var requiredToken)) refused.Add(number);
+                    else if (token < requiredToken) outdated.Add(number);
                     else (deadlines[key], required[key]) = (TimeSpan.MaxValue, all.Single(request => request.Key == key).Token);
                 }
 

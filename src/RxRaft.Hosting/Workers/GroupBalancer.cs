@@ -94,7 +94,7 @@ internal sealed class GroupBalancer(GroupState group, LeaseTable leases, Func<Gu
     private bool Counts(Assignment assignment) =>
         assignment is { IsRevoked: false, Health: not WorkHealth.Failing } && !group.Failing.ContainsKey(assignment.Number);
 
-    /// <summary>Revokes what keeps failing here, and the surplus: the newest, whose work has had the least time to fill its caches.</summary>
+    /// <summary>Revokes what keeps failing here, and the surplus: the newest, whose caches have had the least time to fill.</summary>
     private void RevokeAbove(Guid id, int share)
     {
         var member = group.Members[id];

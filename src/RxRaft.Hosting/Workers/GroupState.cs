@@ -37,7 +37,7 @@ internal sealed record GroupState(int Partitions, ImmutableSortedDictionary<Guid
 
     public GroupState SetMember(Guid id, MemberState member) => this with { Members = Members.SetItem(id, member) };
 
-    /// <remarks>In a crash loop, each start would take partitions from healthy members, and keep them idle until its lease expires.</remarks>
+    /// <remarks>In a crash loop, each start would take partitions, and keep them idle until its lease expires.</remarks>
     public MemberState CreateMember(WorkerCommand.Join join, TimeSpan now) =>
         new(join.Value, join.Lease, join.Partitions, YoungUntil: now + Youth + join.Lifetime)
         {

@@ -12,7 +12,7 @@ namespace RxRaft.Hosting;
 
 /// <summary>Work that runs on each partition of a member.</summary>
 /// <param name="Run">Gets the partition, a function that says whether the lease is still held, and a token that stops it.</param>
-/// <param name="OnEnded">Called once, after the last run: with the reason if the node of the member has halted, otherwise with null.</param>
+/// <param name="OnEnded">Called once, after the last run: with the reason if the member's node has halted, otherwise with null.</param>
 internal sealed record PartitionWork(Func<OwnedPartition, Func<bool>, CancellationToken, Task> Run, Action<Exception?> OnEnded);
 
 /// <summary>Carries out what the <see cref="WorkerSchedule"/> of one member decides. Thread-safe.</summary>
@@ -106,7 +106,8 @@ internal sealed class WorkerRunner : IDisposable
         lease?.Dispose();
         try
         {
-            var added = lease = services.Leases.Add(_ => runner.Step(new WorkerInput.LeaseHeld(join.Epoch)), why => OnLost(join.Epoch, why));
+            var epoch = join.Epoch;
+            var added = lease = services.Leases.Add(_ => runner.Step(new WorkerInput.LeaseHeld(epoch)), reason => OnLost(epoch, reason));
             runner.Defer(() => _ = JoinAsync(join, added));
         }
         catch (ObjectDisposedException)

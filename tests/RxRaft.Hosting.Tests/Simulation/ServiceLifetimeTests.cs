@@ -262,8 +262,9 @@ public sealed class ServiceLifetimeTests
     {
         using var test = new ServiceCluster(leader: Throw, nodes: 1, failOnExceptions: false).Run(9);
 
-        Assert.Equal(2, test.Notes.Count);
-        Assert.Equal(6, (test.Notes[1].At - test.Notes[0].At).TotalSeconds, precision: 3);
+        Assert.Equal(3, test.Notes.Count);
+        Assert.Equal(2, (test.Notes[1].At - test.Notes[0].At).TotalSeconds, precision: 3);
+        Assert.Equal(3, (test.Notes[2].At - test.Notes[1].At).TotalSeconds, precision: 3);
         Assert.Contains(test.Lines, line => line.EndsWith("(FormatException: out of paper)", StringComparison.Ordinal));
     }
 

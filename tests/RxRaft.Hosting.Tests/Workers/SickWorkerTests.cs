@@ -209,7 +209,7 @@ public sealed class SickWorkerTests : IDisposable
     /// <returns>The group, the state and the number, for each number above 0 at any node.</returns>
     private List<string> MeasurePartitions()
     {
-        var scopes = fleet.Cluster.Nodes.Select(node => fleet.Cluster.Invoke(node, own => own.GetService<IMeterFactory>())).ToList<object?>();
+        List<object?> scopes = [.. fleet.Cluster.Nodes.Select(node => fleet.Cluster.Invoke(node, own => own.GetService<IMeterFactory>()))];
         var values = new List<string>();
         using var listener = new MeterListener();
         listener.InstrumentPublished = (instrument, _) =>

@@ -22,7 +22,8 @@ internal sealed record Defect(
 
     public bool IsInSimulator => Project == "src/RxRaft.Testing";
 
-    public bool IsInParts => File.Split('/') is [_, "RxRaft.DistributedLock", ..] or [_, _, "Leases" or "Work" or "Workers" or "Settings", ..];
+    public bool IsInParts =>
+        File.Split('/') is [_, "RxRaft.DistributedLock", ..] or [_, _, "Leases" or "Work" or "Workers" or "Settings", ..];
 
     /// <summary>The folder of the library with the defect, such as <c>src/RxRaft.Core</c>.</summary>
     public string Project => string.Join('/', File.Split('/').Take(2));
