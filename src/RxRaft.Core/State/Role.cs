@@ -109,8 +109,8 @@ public abstract record Role
         /// <summary>The followers that are receiving a snapshot, or have recently received one.</summary>
         public Map<Ascending<NodeId>, NodeId, CatchUpProgress> CatchUps { get; init; } = [];
 
-        /// <summary>The latest receipt of each follower, and when it arrived. See <see cref="AppendResult.Received"/>.</summary>
-        public Map<Ascending<NodeId>, NodeId, (Round Round, TimeSpan WriteTime, MonotonicTime At)> Receipts { get; init; } = [];
+        /// <summary>The latest receipt of each follower. See <see cref="AppendResult.Received"/>.</summary>
+        public Map<Ascending<NodeId>, NodeId, FollowerReceipt> Receipts { get; init; } = [];
 
         /// <summary>Returns the latest round that a follower is known to have received; zero for a node that is no follower.</summary>
         internal Round GetContactRound(NodeId node)

@@ -36,7 +36,7 @@ internal static class SlowStorage
     public static Transition OnReceipt(NodeState state, Leader leader, NodeId follower, Round round, TimeSpan writeTime) =>
         round > leader.GetContactRound(follower)
             ? LeaderLifecycle.ConfirmLeadership(
-                state, leader with { Receipts = leader.Receipts.AddOrUpdate(follower, (round, writeTime, state.Now)) })
+                state, leader with { Receipts = leader.Receipts.AddOrUpdate(follower, new FollowerReceipt(round, writeTime, state.Now)) })
             : state.ToTransition();
 
     /// <summary>Returns the <see cref="NodeState.WriteRoundTimeout"/> of a leader for a follower, whose disk may be slower.</summary>
