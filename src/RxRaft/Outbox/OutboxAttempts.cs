@@ -47,7 +47,9 @@ internal sealed class OutboxAttempts<T>(NodeRuntime node, Term term, TimeSpan ti
         catch (Exception failure)
         {
             end = end with { Failure = ApplyReports.Describe(failure) };
-            OnFailure(end.Key, attempt.Number, failure);
+
+            // A removal ends on the thread of the node's own replies, which must not wait for a logger.
+            node.Threads.Observers.Run(() => OnFailure(attempt.Item.Key, attempt.Number, failure));
         }
         finally
         {

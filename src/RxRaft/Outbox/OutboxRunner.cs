@@ -90,7 +90,7 @@ internal sealed class OutboxRunner<TState, TCommand, TResult, TItem>(
 
     private async Task RemoveAsync(string key)
     {
-        await node.ProposeAsync(done(key), CancellationToken.None).ContinueInline();
+        await node.ProposeInternalAsync(done(key), CancellationToken.None).ContinueInline();
         if (pending(node.LatestState.State)?.Contains(key) == true)
             throw new InvalidOperationException("The outbox still has the item: Apply must call Remove for the 'done' command");
     }
