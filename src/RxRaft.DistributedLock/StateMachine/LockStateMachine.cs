@@ -83,16 +83,16 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : ILeaseStateM
 
         // All are removed first, so that no lock goes to a waiter that has expired as well.
         var rest = expired.Aggregate(SetLeases(table, leases), (current, request) => current.Remove(request));
-        var granted = targets.Aggregate(rest, GrantToWaiters);
+        var granted = targets.Aggregate(rest, (current, target) => GrantToWaiters(current, target, context));
         return (granted with { ExpiredCount = table.ExpiredCount + targets.Count }, new LockResult.OfLeases(result));
     }
 
-    private static LockTable GrantToWaiters(LockTable table, LockTarget target)
+    private static LockTable GrantToWaiters(LockTable table, LockTarget target, ApplyContext context)
     {
         while (table.Queues.GetValueOrDefault(target) is { Waiters.IsEmpty: false } queue
             && table.Requests[queue.Waiters.Min.Key] is var first && queue.HasRoomFor(first.Target!))
         {
-            var leases = table.Leases.IssueToken(first.Key);
+            var leases = table.Leases.IssueToken(first.Key, context);
             table = table.Remove(first).Add(first with { Token = leases.LastToken }) with { Leases = leases };
         }
 
@@ -100,9 +100,9 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : ILeaseStateM
     }
 
     /// <summary>Grants a released lock to its waiters, and tells the releasing client which of them are its own.</summary>
-    private static (LockTable, LockResult) HandOver(LockTable before, LockTarget target, Guid client)
+    private static (LockTable, LockResult) HandOver(LockTable before, LockTarget target, Guid client, ApplyContext context)
     {
-        var after = GrantToWaiters(before, target);
+        var after = GrantToWaiters(before, target, context);
         var grantCount = (int)(after.Leases.LastToken - before.Leases.LastToken);
         if (grantCount == 0) return (after, LockResult.Released.WithoutGrants);
 
@@ -139,7 +139,7 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : ILeaseStateM
         var number = table.Leases.LastToken + 1;
         var request = new LockRequest(key, target, number, Token: isFree ? number : 0, HasWaited: !isFree);
         var granted = table.Leases.Grant(key, lifetime, acquire.Process, context);
-        var leases = isFree ? granted.IssueToken(key) : granted with { LastToken = number };
+        var leases = isFree ? granted.IssueToken(key, context) : granted with { LastToken = number };
         return (table.Add(request) with { Leases = leases }, isFree ? new LockResult.Granted(number) : new LockResult.Queued());
 
         (LockTable, LockResult) Reject(string reason) => (table, new LockResult.Rejected(reason));
@@ -148,7 +148,7 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : ILeaseStateM
     private (LockTable, LockResult) Release(LockTable table, LockCommand.Release release, ApplyContext context) =>
         table.Requests.GetValueOrDefault(release.Key) switch
         {
-            { Target: { } target } request => HandOver(table.End(request), target, release.Key.Holder),
+            { Target: { } target } request => HandOver(table.End(request), target, release.Key.Holder, context),
             null when LeaseTable.IsValidLifetime(release.Lifetime) && table.Requests.Count < maxRequests =>
                 (BlockKey(table, release, context), LockResult.Released.WithoutGrants),
             _ => (table, LockResult.Released.WithoutGrants),

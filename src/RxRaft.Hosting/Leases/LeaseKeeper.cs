@@ -12,6 +12,8 @@ namespace RxRaft.Hosting;
 /// <remarks>After <c>AddLeasePart</c>, inject it with the name of the part as the key. It does not need the thread pool.</remarks>
 public sealed class LeaseKeeper : IDisposable
 {
+    private const string RefusedText = "the cluster has ended it, an operator has revoked it, or a backup was restored";
+
     private readonly Lock gate = new();
     private readonly ConcurrentDictionary<long, LeaseHandle> handles = [];
     private readonly ReducerRunner<LeaseSchedule, LeaseInput, LeaseEffect> runner;
@@ -97,6 +99,8 @@ public sealed class LeaseKeeper : IDisposable
 
     internal void EndIfOverdue(LeaseHandle handle)
     {
+        if (handle.LostSource.IsCancellationRequested) return;
+
         var lease = Schedule.Leases.Find(handle.Id.Number).Case as LocalLease;
         if (lease?.IsOverdue(Now) == false) return;
 
@@ -180,7 +184,7 @@ public sealed class LeaseKeeper : IDisposable
         var proposed = Now;
         var result = await connection.RenewInLog(new(Holder, new(claims), SeenToken), cancellationToken).ContinueInline();
         var renewed = claims.Select(claim => claim.Number).Except(result.Outdated);
-        Step(new LeaseInput.Ended(toSeq(result.Refused), "the cluster has ended it, an operator has revoked it, or a backup was restored"));
+        if (!result.Refused.IsEmpty) Step(new LeaseInput.Ended(toSeq(result.Refused), RefusedText));
         Step(new LeaseInput.Renewed(toSeq(renewed).Strict(), proposed));
         if (!result.Outdated.IsEmpty) Step(new LeaseInput.RenewalFailed());
     }

@@ -51,10 +51,6 @@ public sealed record LeaseTable
     [JsonInclude]
     internal ImmutableSortedDictionary<LeaseId, LeaseEntry> Entries { get; init; } = ImmutableSortedDictionary<LeaseId, LeaseEntry>.Empty;
 
-    /// <summary>The date of the latest command. Only for the ages that operators see.</summary>
-    [JsonInclude]
-    internal DateTimeOffset Date { get; init; }
-
     /// <summary>The headings for <c>Describe</c>: the process, the age and the id of a lease.</summary>
     public static IReadOnlyList<string> Columns { get; } = ["process", "age", "lease"];
 
@@ -76,7 +72,7 @@ public sealed record LeaseTable
     public LeaseTable Advance(ApplyContext context, long seenToken)
     {
         var minToken = checked((long)context.Term.Value * TokensPerTerm);
-        var table = this with { LastToken = Math.Max(LastToken, minToken), Date = context.WallClock };
+        var table = LastToken >= minToken ? this : this with { LastToken = minToken };
         return seenToken > Math.Max(table.LastToken, ForgottenToken) ? table with { ForgottenToken = seenToken } : table;
     }
 
@@ -94,11 +90,11 @@ public sealed record LeaseTable
     /// <summary>Gives the next fencing token to a lease. It is the <see cref="LastToken"/> of the result.</summary>
     /// <exception cref="KeyNotFoundException">The lease does not exist.</exception>
     /// <remarks>The holder must pass it to <see cref="LeaseHandle.Hold"/>. Otherwise only one more renewal counts.</remarks>
-    public LeaseTable IssueToken(LeaseId id)
+    public LeaseTable IssueToken(LeaseId id, ApplyContext context)
     {
         var (entry, token) = (Entries[id], LastToken + 1);
-        var issued = (entry.FirstToken == 0 ? entry with { FirstToken = token, Since = Date } : entry) with { LastToken = token };
-        return this with { LastToken = token, Entries = Entries.SetItem(id, issued) };
+        var dated = entry.FirstToken == 0 ? entry with { FirstToken = token, Since = context.WallClock } : entry;
+        return this with { LastToken = token, Entries = Entries.SetItem(id, dated with { LastToken = token }) };
     }
 
     /// <summary>Ends a lease, if it exists. Do that only when its holder asks for it: the holder may rely on it until it expires.</summary>

@@ -105,7 +105,7 @@ internal sealed class GroupBalancer(GroupState group, LeaseTable leases, Func<Gu
         if (member.Assignments.Exists(MustMove))
         {
             var assignments = member.Assignments.ConvertAll(one => MustMove(one) ? one with { IsRevoked = true } : one);
-            (member, leases) = (member with { Assignments = assignments }).IssueToken(leases);
+            (member, leases) = (member with { Assignments = assignments }).IssueToken(leases, context);
         }
         else if (member.Share == share)
         {
@@ -148,7 +148,7 @@ internal sealed class GroupBalancer(GroupState group, LeaseTable leases, Func<Gu
 
     private void Assign(Guid id, int number, TimeSpan probation, bool isTrial)
     {
-        (var member, leases) = group.Members[id].Assign(Create, leases);
+        (var member, leases) = group.Members[id].Assign(Create, leases, context);
         group = group.SetMember(id, member);
 
         Assignment Create(long token) => new(number, token, FirstToken: token, context.WallClock)

@@ -36,23 +36,23 @@ internal sealed record MemberState(string Value, LeaseId Lease, int Partitions, 
     /// <summary>Null unless work has failed here, and then run at another member.</summary>
     public Sickness? Sickness { get; init; }
 
-    public (MemberState Member, LeaseTable Leases) IssueToken(LeaseTable leases)
+    public (MemberState Member, LeaseTable Leases) IssueToken(LeaseTable leases, ApplyContext context)
     {
-        var issued = leases.IssueToken(Lease);
+        var issued = leases.IssueToken(Lease, context);
         return (this with { Token = issued.LastToken }, issued);
     }
 
     /// <param name="create">Gets the new token.</param>
-    public (MemberState Member, LeaseTable Leases) Assign(Func<long, Assignment> create, LeaseTable leases)
+    public (MemberState Member, LeaseTable Leases) Assign(Func<long, Assignment> create, LeaseTable leases, ApplyContext context)
     {
-        var (member, issued) = IssueToken(leases);
+        var (member, issued) = IssueToken(leases, context);
         return (member with { Assignments = Assignments.Add(create(member.Token)) }, issued);
     }
 
     /// <summary>Gives it a new lease, and new tokens for the partitions that it keeps.</summary>
     /// <param name="running">The partitions on which its work has not ended yet. No other member may start those.</param>
     /// <remarks>A member that has not seen the answer to its last join may never see one, and would keep its partitions idle.</remarks>
-    public (MemberState Member, LeaseTable Leases) JoinAgain(LeaseId lease, Arr<int> running, LeaseTable leases)
+    public (MemberState Member, LeaseTable Leases) JoinAgain(LeaseId lease, Arr<int> running, LeaseTable leases, ApplyContext context)
     {
         var member = this with { Lease = lease, Assignments = [], Token = 0, HasReported = false, HasWork = HasWork && HasReported };
         var stillRunning = running.ToHashSet();
@@ -62,7 +62,8 @@ internal sealed record MemberState(string Value, LeaseId Lease, int Partitions, 
             if (isRevoked && !stillRunning.Contains(old.Number)) continue;
 
             var health = old.Health == WorkHealth.Failing ? WorkHealth.Unproven : old.Health;
-            (member, leases) = member.Assign(token => old with { Token = token, IsRevoked = isRevoked, Health = health }, leases);
+            var kept = old with { IsRevoked = isRevoked, Health = health };
+            (member, leases) = member.Assign(token => kept with { Token = token }, leases, context);
         }
 
         return (member, leases);

@@ -86,7 +86,7 @@ internal sealed class WorkerStateMachine(int maxMembers = 2_000, int maxGroups =
         var group = table.Groups.GetValueOrDefault(name) ?? GroupState.Create(join.Partitions);
         var others = earlier is null ? table.Leases : table.Leases.Remove(earlier.Lease);
         var granted = others.Grant(join.Lease, join.Lifetime, join.Process, context);
-        var (member, leases) = earlier?.JoinAgain(join.Lease, join.Running, granted)
+        var (member, leases) = earlier?.JoinAgain(join.Lease, join.Running, granted, context)
             ?? (group.CreateMember(join, context.ElapsedTime), granted);
         return Rebalance(table with { Leases = leases }, name, group.SetMember(id, member), context);
     }

@@ -43,7 +43,7 @@ public sealed class LeaseTests
     [Fact]
     public void Holder_that_does_not_know_its_token_gets_one_more_renewal_and_the_next_when_it_does()
     {
-        var issued = Renewed.IssueToken(Id);
+        var issued = Renewed.IssueToken(Id, default);
         Assert.Empty(Watch.Renew(issued, Renewal, Seconds(1)).Renewed);
 
         var table = Apply(issued, Renewal, index: 2);
