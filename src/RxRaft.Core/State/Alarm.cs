@@ -85,7 +85,7 @@ public enum AlarmKind
     /// <summary>An item of the leader's outbox has waited for longer than the option <c>OutboxAlarmAge</c>.</summary>
     /// <remarks>
     /// The message names the receiver, and why the item waits. Repair the receiver or the handler, or remove the item with a command. If
-    /// a handler hangs, restart its node.
+    /// a handler hangs, restart its node. If only this node cannot reach the receiver, run <c>rxraft transfer</c>.
     /// </remarks>
     OutboxStuck = 14,
 
@@ -128,8 +128,8 @@ public enum AlarmKind
 
     /// <summary>Leader work has kept failing for 10 s, or still runs 10 s after its cancellation.</summary>
     /// <remarks>
-    /// Remove the cause, or run <c>rxraft transfer</c> if it lies in this process: no other node does that work while this one leads. The
-    /// alarm ends when a run has lasted 10 s longer than the last one that failed. Work that ignores its token needs a restart.
+    /// Remove the cause that the log names. The leader hands over by itself, so an alarm that stays means that the work has failed at the
+    /// other voters too. It ends when a run has lasted 10 s longer than the last one that failed. Work that hangs needs a restart.
     /// </remarks>
     LeaderWorkStuck = 26,
 

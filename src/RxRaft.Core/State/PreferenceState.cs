@@ -17,4 +17,7 @@ public sealed record PreferenceState(Option<NodeId> LastLeader, MonotonicTime Le
 
     /// <summary>Whether an operator has chosen this node as the leader, and no other node has led since.</summary>
     public bool IsChosen { get; init; }
+
+    /// <summary>Until then, this node reports <see cref="ApplyProgress.HasFailedWork"/>.</summary>
+    public MonotonicTime FailedWorkUntil { get; init; }
 }

@@ -30,11 +30,15 @@ public sealed record StalledWork(LogIndex Index, string Description)
     public bool IsExpected { get; init; }
 }
 
-/// <summary>What a follower reports about its state machine.</summary>
+/// <summary>What a follower reports about its state machine and its leader work.</summary>
 /// <param name="LastApplied">Inclusive: the last index that it has applied.</param>
 /// <param name="Load">Its load.</param>
 [Experimental("RXRAFT001")]
-public readonly record struct ApplyProgress(LogIndex LastApplied, StateMachineLoad Load);
+public readonly record struct ApplyProgress(LogIndex LastApplied, StateMachineLoad Load)
+{
+    /// <summary>Whether its leader work hangs, or it has handed over within the last 10 minutes because that work failed.</summary>
+    public bool HasFailedWork { get; init; }
+}
 
 /// <summary>The load of a state machine, including its reads.</summary>
 /// <remarks>The numbers are part of the formats of messages and journals, and must not change.</remarks>

@@ -124,7 +124,10 @@ internal sealed class MessageReader
             Sender = sender,
             Shortage = ReadShortage(proto.Shortage),
             AwaitedSnapshotIndex = new(proto.AwaitedSnapshotIndex),
-            Applied = new(new(proto.LastApplied), (StateMachineLoad)Math.Min(proto.StateMachineLoad, (uint)StateMachineLoad.Blocked)),
+            Applied = new(new(proto.LastApplied), (StateMachineLoad)Math.Min(proto.StateMachineLoad, (uint)StateMachineLoad.Blocked))
+            {
+                HasFailedWork = proto.HasFailedWork,
+            },
         };
     }
 
@@ -173,6 +176,7 @@ internal sealed class MessageReader
         appendReply.Shortage = 0;
         appendReply.WriteTime = 0;
         appendReply.LastApplied = appendReply.StateMachineLoad = 0;
+        appendReply.HasFailedWork = false;
         return appendReply;
     }
 }

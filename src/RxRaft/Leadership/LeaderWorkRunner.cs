@@ -118,7 +118,7 @@ internal sealed class LeaderWorkRunner(LeaderWorkServices services, IScheduler s
         return workItem;
     }
 
-    /// <summary>While a node leads, no other node does the work that it fails to do.</summary>
+    /// <summary>No other node does the work while this one leads, so the alarm also makes it hand over.</summary>
     private void UpdateAlarm()
     {
         // Reported within the lock, so that the node gets the last change last.

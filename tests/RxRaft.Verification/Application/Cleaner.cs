@@ -11,6 +11,9 @@ internal sealed class Cleaner(Shop shop, IServiceProvider services, Cleaner.Atte
 {
     private const string Resource = "the cleanup";
 
+    /// <summary>Work fails for 15 s in each of two sick processes, and its last failure counts for another 12 s.</summary>
+    private static readonly TimeSpan MoveLimit = TimeSpan.FromSeconds(45);
+
     public static void AddTo(Shop shop)
     {
         var (store, attempts) = (shop.Store, new Attempts());
@@ -18,11 +21,16 @@ internal sealed class Cleaner(Shop shop, IServiceProvider services, Cleaner.Atte
         shop.Register((_, raft) => (raft as RaftBuilder)?.AddLeaderService<Cleaner>().Services.AddSingleton(shop).AddSingleton(attempts));
         shop.Swarm
             .Eventually("leader work runs", () => store.IsServed(Resource) || !store.CanBeServed(Resource) || Fails(), Shop.RecoveryLimit)
+            .Eventually("leader work leaves a sick process", () => !Fails() || !CanMove(), MoveLimit)
             .HoldsOrIsReported("leader work that fails is reported", () => !Fails(), nameof(Cleaner))
             .HoldsOrIsReported("leader work that does not end is reported", () => !store.Running.Any(IsOverdue), nameof(Cleaner));
 
-        // The guide says that such a node stays the leader, and tries again at least every 10 s.
+        // The guide says that a leader tries again at least every 10 s.
         bool Fails() => shop.Swarm.Now - attempts.FailedAt < TimeSpan.FromSeconds(12);
+
+        // A node at which the work has failed recently is not tried again.
+        bool CanMove() => shop.Swarm.Processes.Any(node =>
+            node is { IsNode: true, IsHealthy: true } && !store.Has(Sickness.Throws, node, Resource) && !attempts.FailedIn.Contains(node));
 
         bool IsOverdue(Work work) => work is { Resource: Resource, HasOverrun: true } && !store.WasPaused(work.Job.Process);
     }
@@ -37,6 +45,7 @@ internal sealed class Cleaner(Shop shop, IServiceProvider services, Cleaner.Atte
         catch (StoreException)
         {
             attempts.FailedAt = shop.Swarm.Now;
+            attempts.FailedIn.Add(job.Process);
             throw;
         }
     }
@@ -45,5 +54,7 @@ internal sealed class Cleaner(Shop shop, IServiceProvider services, Cleaner.Atte
     internal sealed class Attempts
     {
         public TimeSpan FailedAt { get; set; }
+
+        public System.Collections.Generic.HashSet<SwarmProcess> FailedIn { get; } = [];
     }
 }

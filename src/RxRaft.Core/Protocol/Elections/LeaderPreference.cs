@@ -47,7 +47,11 @@ internal static class LeaderPreference
                 : failures.Remove(previous);
 
         var since = preference.LastLeader.Is(leader) ? preference.LeaderSince : state.Now;
-        var updated = new PreferenceState(leader, since, failures) { IsChosen = preference.IsChosen && leader == state.Self };
+        var updated = new PreferenceState(leader, since, failures)
+        {
+            IsChosen = preference.IsChosen && leader == state.Self,
+            FailedWorkUntil = preference.FailedWorkUntil,
+        };
         return (state with { Preference = updated }).ClearAlarm(AlarmKind.NoLeaderWork);
     }
 

@@ -16,7 +16,7 @@ internal sealed record FailureTolerance(
     /// <summary>Whether the cluster can take fewer failures than its size allows.</summary>
     public bool IsReduced => Current < Max;
 
-    /// <summary>The members that are known to have run a moment ago. Nobody should remove them for being silent.</summary>
+    /// <summary>The members that are known to have run a moment ago. The advice must not be to remove them.</summary>
     public Set<Ascending<NodeId>, NodeId> Running { get; init; } = [];
 
     /// <summary>The voters that each voter with <see cref="VoterProblem.CutOff"/> cannot reach.</summary>

@@ -4,16 +4,23 @@ using static RxRaft.Protocol.Role;
 namespace RxRaft.Protocol;
 
 /// <summary>What would keep a node from serving as the leader, although it sends heartbeats. The worst comes first.</summary>
-internal enum Impairment { None, ApplyStopped, FullLog, LowDiskSpace, StalledStateMachine, StalledDisk, SaturatedStateMachine }
+internal enum Impairment
+{
+    None, ApplyStopped, FullLog, LowDiskSpace, StalledStateMachine, StalledDisk, FailingWork, SaturatedStateMachine,
+}
 
 /// <summary>Moves the leadership from a node that cannot serve to a voter that can.</summary>
 /// <remarks>
 /// Such a leader still sends heartbeats, so no election would replace it. It decides when a follower replies, so the target is known to
-/// run, and to be without the leader's impairment. So trouble that all nodes share moves nothing. Safety depends on none of this: it only
-/// starts an ordinary transfer (§3.10), or delays a campaign.
+/// run, and to be without the leader's impairment. So trouble that all nodes share moves nothing. Only leader work cannot be judged at a
+/// follower: there each voter gets one try. Safety depends on none of this: it only starts an ordinary transfer (§3.10), or delays a
+/// campaign.
 /// </remarks>
 internal static class LeaderFitness
 {
+    /// <summary>For so long after a hand-over, a node whose work has failed is not tried again. A store that all use may be down.</summary>
+    private static readonly TimeSpan FailedWorkMemory = TimeSpan.FromMinutes(10);
+
     /// <summary>Returns the worst impairment of the node itself.</summary>
     public static Impairment GetImpairment(NodeState state) =>
         state.HasAlarm(AlarmKind.ApplyStopped) ? Impairment.ApplyStopped
@@ -21,11 +28,17 @@ internal static class LeaderFitness
         : state.Space.IsShort ? Impairment.LowDiskSpace
         : state.StateMachine.Stall.IsSome ? Impairment.StalledStateMachine
         : SlowStorage.IsStalled(state) ? Impairment.StalledDisk
+        : state.HasAlarm(AlarmKind.LeaderWorkStuck) ? Impairment.FailingWork
         : state.StateMachine.IsSaturated ? Impairment.SaturatedStateMachine
         : Impairment.None;
 
     /// <summary>Whether the node could complete no command as the leader, or may stop doing so at any moment.</summary>
-    public static bool CannotServe(NodeState state) => GetImpairment(state) is not (Impairment.None or Impairment.SaturatedStateMachine);
+    public static bool CannotServe(NodeState state) =>
+        GetImpairment(state) is not (Impairment.None or Impairment.FailingWork or Impairment.SaturatedStateMachine);
+
+    /// <summary>See <see cref="ApplyProgress.HasFailedWork"/>.</summary>
+    public static bool HasFailedWork(NodeState state) =>
+        state.Now < state.Preference.FailedWorkUntil || state.HasAlarm(AlarmKind.LeaderWorkStuck);
 
     /// <summary>Starts a transfer to the sender of a reply, if that voter would serve better.</summary>
     public static Transition TransferIfFitter(NodeState state, NodeId follower, AppendEntriesReply reply)
@@ -36,7 +49,10 @@ internal static class LeaderFitness
         var impairment = GetImpairment(state);
         if (!IsFitter(state, leader, impairment, follower, reply.Applied)) return state.ToTransition();
 
-        return state
+        var remembering = impairment == Impairment.FailingWork
+            ? state with { Preference = state.Preference with { FailedWorkUntil = state.Now + FailedWorkMemory } }
+            : state;
+        return remembering
             .WithReason(new Reason.LeaderImpaired(state.Self, follower, Describe(state, impairment)))
             .Then(LeadershipTransfer.StartAutomaticTransfer, follower);
     }
@@ -49,7 +65,7 @@ internal static class LeaderFitness
     /// <summary>Whether a transfer to this voter would be undone, because it would hand over to this leader.</summary>
     public static bool WouldHandBack(NodeState state, Leader leader, NodeId follower) =>
         (leader.Followers[follower].Applied.Load == StateMachineLoad.Saturated && state.StateMachine.Load != StateMachineLoad.Saturated)
-        || SlowStorage.IsFarSlower(state, leader, follower);
+        || leader.Followers[follower].Applied.HasFailedWork || SlowStorage.IsFarSlower(state, leader, follower);
 
     /// <summary>Whether a follower that loses its leader lets the others campaign first.</summary>
     /// <remarks>It must still campaign after them, because it may have the longest log. If it wins, it hands over.</remarks>
@@ -65,8 +81,9 @@ internal static class LeaderFitness
     {
         var isAhead = follower.LastApplied > state.LastApplied;
 
-        // A leader that is only slow keeps the leadership from a voter that would return it at once.
-        var wouldStay = LeaderPreference.GetPriority(state, node) > 0 && !SlowStorage.IsFarSlower(state, leader, node);
+        // A leader that still completes commands keeps the leadership from a voter that would soon return it.
+        var wouldStay = LeaderPreference.GetPriority(state, node) > 0 && !follower.HasFailedWork
+            && !SlowStorage.IsFarSlower(state, leader, node);
         return impairment switch
         {
             Impairment.None => false,
@@ -79,6 +96,8 @@ internal static class LeaderFitness
 
             // If the quorum needs this disk, another leader would wait for it, too.
             Impairment.StalledDisk => wouldStay && state.CommitIndex > state.DurableIndex && SlowStorage.IsFast(state, leader, node),
+
+            Impairment.FailingWork => wouldStay && Availability.IsAvailable(state, node),
 
             // Indexes cannot show this: under full load, a follower that is only a little faster gets just as far ahead.
             Impairment.SaturatedStateMachine => wouldStay && isAhead && follower.Load == StateMachineLoad.Low,
@@ -94,6 +113,7 @@ internal static class LeaderFitness
         Impairment.StalledStateMachine => $"its state machine is stalled by {((StalledWork)state.StateMachine.Stall).Description}",
         Impairment.StalledDisk =>
             $"a write to its disk has not ended for {TextFormat.Milliseconds(state.Now - state.Storage.SlowWriteStart)}",
+        Impairment.FailingWork => "its leader work fails or hangs",
         Impairment.SaturatedStateMachine => "its state machine is far slower",
         Impairment.None => throw Unreachable.Case(impairment),
         _ => throw Unreachable.Case(impairment),

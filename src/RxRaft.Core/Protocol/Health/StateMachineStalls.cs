@@ -16,7 +16,10 @@ internal static class StateMachineStalls
 
     /// <summary>Creates the report for a reply to the leader.</summary>
     public static ApplyProgress CreateReport(NodeState state) =>
-        new(state.LastApplied, HasStopped(state) || state.IsShuttingDown ? StateMachineLoad.Blocked : state.StateMachine.Load);
+        new(state.LastApplied, HasStopped(state) || state.IsShuttingDown ? StateMachineLoad.Blocked : state.StateMachine.Load)
+        {
+            HasFailedWork = LeaderFitness.HasFailedWork(state),
+        };
 
     private static bool HasStopped(NodeState state) => state.HasAlarm(AlarmKind.ApplyStopped);
 }

@@ -12,6 +12,8 @@ public sealed class LeaderFitnessTests
 
     private static NodeState StoppedLeader => Leader.RaiseAlarm(AlarmKind.ApplyStopped, "stopped").State;
 
+    private static NodeState FailingLeader => Leader.RaiseAlarm(AlarmKind.LeaderWorkStuck, "fails").State;
+
     private static NodeState ShortLeader => Leader.Process(new Input.DiskSpaceChanged(DiskSpace.Low)).State;
 
     /// <summary>Both followers have stored #2, and the leader has not.</summary>
@@ -24,6 +26,29 @@ public sealed class LeaderFitnessTests
 
         Assert.Equal(new(S1, S2, "its state machine is stalled by a command"), step.GetReason<Reason.LeaderImpaired>());
         Assert.Equal(T(4), step.MessageTo<TimeoutNow>(S2).Term);
+    }
+
+    [Theory]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    public void Leader_whose_work_fails_transfers_to_a_voter_where_it_has_not_failed(bool hasFailedThere, bool transfers)
+    {
+        var sent = SendHeartbeat(FailingLeader).State;
+        var report = new ApplyProgress(Index(1), StateMachineLoad.Low) { HasFailedWork = hasFailedThere };
+
+        Assert.Equal(transfers, StartsTransfer(sent.Receive(S2, Messages.AppendSucceeded(sent) with { Applied = report })));
+    }
+
+    [Theory]
+    [InlineData(599, true)]
+    [InlineData(600, false)]
+    public void Node_reports_for_ten_minutes_that_it_has_handed_over_because_of_its_work(int seconds, bool reports)
+    {
+        var handedOver = Report(FailingLeader, applied: 1).State.ClearAlarm(AlarmKind.LeaderWorkStuck).State;
+
+        var later = handedOver with { Now = handedOver.Now + TimeSpan.FromSeconds(seconds) };
+
+        Assert.Equal(reports, StateMachineStalls.CreateReport(later).HasFailedWork);
     }
 
     [Fact]
