@@ -11,7 +11,7 @@ namespace RxRaft.Client;
 /// <param name="isAwaited">Whether a caller still waits for the request with an id.</param>
 internal sealed class RequestWindow(Func<ulong, bool> isAwaited)
 {
-    /// <summary>A command that its caller has given up may never get a reply. So after this time without any, the window opens.</summary>
+    /// <summary>An abandoned command may never get a reply. So its credits are returned after this time without any reply.</summary>
     private static readonly TimeSpan MaxStall = TimeSpan.FromSeconds(30);
 
     private readonly FairQueue<(string? Part, ulong Session), (Request Request, int Cost)> waiting =

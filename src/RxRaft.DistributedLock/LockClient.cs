@@ -183,7 +183,7 @@ internal sealed class LockClient(LockConnection connection, LeaseKeeper keeper, 
         }
     }
 
-    /// <summary>A node that applies nothing may still forward commands. Each request would then block the lock for nothing.</summary>
+    /// <summary>A node that applies nothing may still forward commands. Each request would then block the lock, unused.</summary>
     private async Task RequireAnswerAsync(CancellationToken cancellationToken)
     {
         await connection.Read(cancellationToken).ConfigureAwait(false);

@@ -18,8 +18,9 @@ public static class SimulatedServices
     /// <see cref="TimeProvider"/> and <see cref="IScheduler"/>.
     /// </param>
     /// <param name="failOnExceptions">
-    /// Whether the test fails if a hosted service, a leader service or an observer of the node throws. If not, the exception is logged and
-    /// handled as in production. One that would crash a real process, such as that of a timer's callback, always fails the test.
+    /// Whether the test fails if a hosted service, leader work, work on a partition or an observer of the node throws. If not, the
+    /// exception is logged and handled as in production. One that would crash a real process, such as that of a timer's callback, always
+    /// fails the test.
     /// </param>
     /// <remarks>
     /// A failure is a <see cref="PropertyViolationException"/> from the call that advances time. A real timer or a thread that a service

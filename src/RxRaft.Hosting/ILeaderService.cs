@@ -21,7 +21,8 @@ public interface ILeaderService
     /// </param>
     /// <returns>
     /// If the task completes, the service does not run again in this term. If it fails, the error is logged and the service runs
-    /// again after 1 s, 2 s, 4 s, 8 s and then every 10 s, while the node is still the leader. The host continues.
+    /// again after 1 s, 2 s, 4 s, 8 s and then every 10 s, while the node is still the leader. The host continues. If the service keeps
+    /// failing for 10 s, the node raises <c>LeaderWorkStuck</c>, and hands over to a voter at which it has not failed.
     /// </returns>
     /// <remarks>
     /// Each run has a new instance in its own scope. Runs of the same service never overlap on one node. The run on the next

@@ -129,7 +129,8 @@ public static class RaftServiceCollectionExtensions
     /// <summary>
     /// Adds a health check that fails unless the node takes part in its cluster: it is a member, completes a linearizable read, and
     /// is not stopping. Such a node is degraded if it is a learner, has an alarm, or exceeds a limit in <see cref="RaftHealthOptions"/>.
-    /// In a process without a node, it fails unless each client of <c>AddRaftClient</c> knows a leader.
+    /// In a process without a node, it fails unless each client of <c>AddRaftClient</c> reaches a node that has a leader and
+    /// applies commands. It is degraded while that node reports that commands are rejected or wait.
     /// Do not restart a process because of this check: see <see cref="AddRaftLiveness"/>.
     /// </summary>
     /// <param name="builder">The health checks of the application.</param>
@@ -158,7 +159,7 @@ public static class RaftServiceCollectionExtensions
 
     /// <summary>
     /// Adds the check that says whether the process needs a restart, with the name <c>raft-live</c> and the tag <c>live</c>. It is
-    /// unhealthy only after the node has halted or stopped, and never depends on other nodes. Without a node it is healthy.
+    /// unhealthy after the node has halted or stopped, and never depends on other nodes. By default, it is healthy in all other cases.
     /// </summary>
     /// <param name="builder">The health checks of the application.</param>
     /// <param name="maxStoppingTime">

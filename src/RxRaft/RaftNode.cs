@@ -269,7 +269,8 @@ public class RaftNode : IAsyncDisposable
     /// <returns>
     /// Completes when the node is disposed, or <paramref name="cancellationToken"/> is cancelled, and the work has returned. Fails with the
     /// reason when the node halts, so await it. Work that returns is not started again in the same term. Work that throws is logged, and
-    /// starts again after 1 s, 2 s, 4 s, 8 s and then every 10 s. If it keeps failing, that raises <see cref="AlarmKind.LeaderWorkStuck"/>.
+    /// starts again after 1 s, 2 s, 4 s, 8 s and then every 10 s. If it keeps failing for 10 s, the node raises
+    /// <see cref="AlarmKind.LeaderWorkStuck"/>, and hands over to a voter at which it has not failed.
     /// </returns>
     /// <remarks>
     /// The work starts when a quorum has answered the new leader. It is cancelled when the lease from that answer expires (§6.4.1); the
@@ -288,7 +289,7 @@ public class RaftNode : IAsyncDisposable
     /// <typeparam name="T">The values of the work.</typeparam>
     /// <param name="work">
     /// Gets the term, which is a fencing token (see <see cref="ProtocolSettings.MinTerm"/>), and returns the work. Called outside the node,
-    /// for each lease.
+    /// for each lease and after each failure.
     /// </param>
     /// <returns>
     /// A cold observable: each subscription runs the work by itself. Values arrive on the thread on which the work emits them. Completes

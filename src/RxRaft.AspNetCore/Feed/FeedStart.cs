@@ -1,7 +1,7 @@
 namespace RxRaft.AspNetCore;
 
 /// <summary>Where the feed of a browser begins.</summary>
-/// <param name="Position">That of the last event that it has; null if it has none.</param>
+/// <param name="Position">The position of the last event that the browser has; null if it has none.</param>
 /// <param name="Skips">Whether it needs a later reset, because the next event cannot be created.</param>
 internal readonly record struct FeedStart(FeedPosition? Position, bool Skips = false)
 {

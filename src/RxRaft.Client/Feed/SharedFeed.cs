@@ -8,9 +8,9 @@ namespace RxRaft.Client;
 
 /// <summary>Serves any number of readers, such as the pages of a web server, from one state and one subscription. Thread-safe.</summary>
 /// <remarks>
-/// A client cannot apply commands. So a new reader gets the state that was downloaded last, and then the commands since. It has a
-/// subscription of its own only while the shared one cannot serve it: until its first mark, which must be newer than the reader, and while
-/// it is behind the window. A slow reader therefore has no queue, and delays no other.
+/// A client cannot apply commands. So a new reader gets the state that was downloaded last, and then all later commands. It has a
+/// subscription of its own in two cases: until its first mark, which must be created after the reader has arrived, and while it is behind
+/// the window. A slow reader therefore has no queue, and delays no other.
 /// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "Its subscription and its timer end with the client")]
 internal sealed class SharedFeed<TState, TCommand, TResult>(RemoteFeed<TState, TCommand, TResult> feed, RequestSender sender)
@@ -72,7 +72,7 @@ internal sealed class SharedFeed<TState, TCommand, TResult>(RemoteFeed<TState, T
         }
     }
 
-    /// <summary>Ends when the window cannot serve the reader. Without a mark, that is also when it has read all.</summary>
+    /// <summary>Ends when the window cannot serve the reader. A reader without a mark also ends when it has read all items.</summary>
     private async IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> ReadSharedAsync(
         FeedPosition after, bool hasMark, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -99,7 +99,7 @@ internal sealed class SharedFeed<TState, TCommand, TResult>(RemoteFeed<TState, T
         }
     }
 
-    /// <summary>Ends when the nodes cannot continue without a reset, so that the reader can share that too.</summary>
+    /// <summary>Ends when the nodes cannot continue without a reset, so that the reader can use the shared state instead.</summary>
     private async IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> ReadAloneAsync(
         FeedPosition after, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -125,7 +125,7 @@ internal sealed class SharedFeed<TState, TCommand, TResult>(RemoteFeed<TState, T
     /// <returns>Null if the client was disposed.</returns>
     private async Task<FeedItem<TState, TCommand, TResult>.Reset?> GetStateAsync(FeedPosition? seen, CancellationToken cancellationToken)
     {
-        // A download that has begun before this call may be older than the reader. The next one cannot be.
+        // A download that began before this call may return a state before the reader's position. A later download cannot.
         for (var hasWaited = false; ; hasWaited = true)
         {
             Download awaited;

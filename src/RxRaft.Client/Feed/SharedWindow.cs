@@ -1,7 +1,7 @@
 namespace RxRaft.Client;
 
 /// <summary>The latest items of one subscription, which many readers read at their own pace. Not thread-safe.</summary>
-/// <remarks>As the window of a node, it does not know its readers, and never waits for one.</remarks>
+/// <remarks>Like the window of a node, it has no list of its readers, and never waits for one.</remarks>
 /// <param name="start">The subscription continues after this position.</param>
 /// <param name="maxBytes">The limit for the memory of the commands and their results.</param>
 internal sealed class SharedWindow<TState, TCommand, TResult>(FeedPosition start, long maxBytes)
@@ -105,7 +105,7 @@ internal sealed class SharedWindow<TState, TCommand, TResult>(FeedPosition start
             return item;
         }
 
-        /// <returns>Null unless a new mark follows the items that were read. One that has waited no longer proves anything.</returns>
+        /// <returns>Null unless a new mark follows the items that were read. An old mark is dropped: it may be out of date.</returns>
         public FeedItem<TState, TCommand, TResult>? ReadMark(MonotonicTime now)
         {
             var mark = window.mark;

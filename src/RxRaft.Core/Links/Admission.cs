@@ -88,13 +88,13 @@ internal sealed record Admission(int MaxHandshakes, int MaxWaiting, TimeSpan Tim
         return new(Remove(next.Id) with { Running = Running.Add(next with { Since = now }) }, new AdmissionEffect.ShakeHands(next.Id));
     }
 
-    /// <summary>Returns the newest connection of the hosts with the fewest handshakes. Under overload, the oldest have given up.</summary>
+    /// <summary>Returns the newest connection of the hosts with the fewest handshakes. Under overload, old ones have timed out.</summary>
     private AcceptedConnection SelectNext()
     {
         var handshakes = Running.ConcatStrict(Closing).Fold(
             Map<OrdStringOrdinal, string, int>(), (counts, entry) => counts.AddOrUpdate(entry.Host, count => count + 1, 1));
 
-        // One of so many hosts has no handshake, so no older connection can win.
+        // With one more host than those that have handshakes, at least one has none. So no older connection can be chosen.
         var candidates = Waiting.GetNewestReady(handshakes.Count + 1);
         return (AcceptedConnection)candidates.FindBest(candidate => -handshakes.Find(candidate.Host).IfNone(0));
     }

@@ -227,7 +227,7 @@ public abstract record Reason
     /// <summary>The leader appended a configuration. It is in force from now on (§4.1).</summary>
     public sealed record ConfigurationAppended(ClusterConfiguration Configuration, LogIndex Index) : Reason;
 
-    /// <summary>The leader starts a transfer, because its state machine or its disk keeps it from serving as the target could.</summary>
+    /// <summary>The leader starts a transfer, because of a problem with its state machine, its disk or its leader work.</summary>
     /// <param name="Leader">This node.</param>
     /// <param name="Target">The voter that is to become leader.</param>
     /// <param name="Problem">What is wrong with the leader, in English: <c>it is short of disk space</c>, for example.</param>

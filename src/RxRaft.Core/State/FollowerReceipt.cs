@@ -1,7 +1,7 @@
 namespace RxRaft.Protocol;
 
-/// <summary>What a leader keeps of the message with which a follower has confirmed a request before its write has ended.</summary>
-/// <param name="Round">That of the request.</param>
+/// <summary>The latest receipt of a follower: a reply that confirms a round before the write of its entries has ended.</summary>
+/// <param name="Round">The round that it confirms.</param>
 /// <param name="WriteTime">The usual time of the follower's writes.</param>
 /// <param name="At">When the message arrived.</param>
 [Experimental("RXRAFT001")]

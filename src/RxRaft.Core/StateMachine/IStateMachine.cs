@@ -101,11 +101,13 @@ public interface IStateMachine<TState, TCommand, TResult>
     /// <para>
     /// The leader proposes the command when it is due, and never earlier. It may be applied late or twice, also after a command that has
     /// made it needless, so <see cref="Apply"/> must check what is due. After it, this method must return a later timer or none: otherwise
-    /// the leader pauses, and raises <see cref="AlarmKind.TimerStuck"/>. Timers that fell due without a leader fire in their order.
+    /// the leader pauses, and raises <see cref="AlarmKind.TimerStuck"/>. Timers that fell due without a leader fire in their order. A
+    /// timer that keeps setting itself to "now" is slowed to one command a second, and raises that alarm too.
     /// </para>
     /// <para>
     /// Runs on the thread that applies commands, after each batch of them, so it must be quick: take the first item of a sorted collection.
-    /// To find further timers that are due, the leader also calls <see cref="Apply"/> in advance, and throws that state away.
+    /// To find further timers that are due, the leader also calls <see cref="Apply"/> in advance, sometimes with another time in the
+    /// context, and throws that state away.
     /// </para>
     /// </remarks>
     Option<Timer<TCommand>> GetNextTimer(TState state) => None;

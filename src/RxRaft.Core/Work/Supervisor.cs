@@ -112,7 +112,7 @@ internal sealed record Supervisor : IReducer<Supervisor, SupervisorInput, Superv
             Health = now - streak.Since >= Patience ? WorkHealth.Failing : WorkHealth.Unproven,
             Failures = streak,
 
-            // Work that fails after a timeout looks well until then.
+            // Work that fails after a timeout seems healthy until then, so the next run must last longer than this one.
             Probation = isLongRun ? Patience : runLength + Patience,
         };
     }
@@ -127,7 +127,7 @@ internal sealed record FailureStreak(MonotonicTime Since, TimeSpan Pause, string
 /// <summary>Whether work gets done, from the best to the worst. The numbers are stored.</summary>
 internal enum WorkHealth
 {
-    /// <summary>Nothing speaks against it.</summary>
+    /// <summary>No problem is known.</summary>
     Working = 0,
 
     /// <summary>It has failed, here or elsewhere, and has not run for its probation since.</summary>
@@ -169,7 +169,7 @@ internal abstract record SupervisorInput
     /// <summary>The run has ended without an exception.</summary>
     public sealed record Returned : SupervisorInput;
 
-    /// <summary>The run has obeyed its cancellation, or has found that the lease is over.</summary>
+    /// <summary>The run has ended because it was cancelled, or because the lease was over.</summary>
     public sealed record Interrupted : SupervisorInput;
 
     /// <param name="Error">The type of the run's exception.</param>

@@ -7,7 +7,7 @@ internal abstract record WorkerInput
 
     public sealed record Tick : WorkerInput;
 
-    /// <param name="IsRefused">Whether the cluster has answered, and said no.</param>
+    /// <param name="IsRefused">True if the cluster has refused the member; false if the request has failed.</param>
     public sealed record JoinFailed(int Epoch, bool IsRefused) : WorkerInput;
 
     public sealed record LeaseHeld(int Epoch) : WorkerInput;
@@ -49,7 +49,7 @@ internal abstract record WorkerEffect
     /// <summary>Warns that a run ignores its cancellation.</summary>
     public sealed record WarnOfStuckRun(RunKey Run) : WorkerEffect;
 
-    /// <summary>Tells the owner of a work that all its runs have ended for ever.</summary>
+    /// <summary>Reports that all runs of a work have ended, and that no other will start.</summary>
     public sealed record EndWork(int Work) : WorkerEffect;
 
     public sealed record Leave : WorkerEffect;
@@ -64,7 +64,7 @@ internal readonly record struct RunKey(int Work, int Partition) : IComparable<Ru
 /// <summary>One ownership of a partition, as the cluster knows it.</summary>
 /// <param name="Token">Its fencing token. A member that joins again gets new ones.</param>
 /// <param name="FirstToken">The token with which the member has become the owner.</param>
-/// <param name="Since">The date of that.</param>
+/// <param name="Since">The date at which the member has become the owner.</param>
 internal sealed record Assignment(int Number, long Token, long FirstToken, DateTimeOffset Since)
 {
     /// <summary>Whether the owner must end its work and release it. This is never taken back.</summary>

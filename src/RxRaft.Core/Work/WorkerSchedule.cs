@@ -30,7 +30,7 @@ internal sealed record WorkerSchedule : IReducer<WorkerSchedule, WorkerInput, Wo
 
     private Map<Ascending<int>, int, Work> Works { get; init; }
 
-    /// <summary>Those of the supervisors. There may be thousands, so a step must not read them all.</summary>
+    /// <summary>The deadlines of the supervisors. There may be thousands, so a step must not read them all.</summary>
     private Set<Ascending<(MonotonicTime Time, RunKey Run)>, (MonotonicTime Time, RunKey Run)> Deadlines { get; init; }
 
     private long Sequence { get; init; }
@@ -40,7 +40,7 @@ internal sealed record WorkerSchedule : IReducer<WorkerSchedule, WorkerInput, Wo
 
     private bool IsReporting { get; init; }
 
-    /// <summary>Whether something has changed that the cluster may have to know.</summary>
+    /// <summary>Whether something has changed that may need a report.</summary>
     private bool HasNews { get; init; }
 
     public Next Step(WorkerInput input, MonotonicTime now) => Record(input, now)
@@ -187,7 +187,7 @@ internal sealed record WorkerSchedule : IReducer<WorkerSchedule, WorkerInput, Wo
     private bool IsActiveOn(Assignment assignment) =>
         Works.Exists(work => work.Find(assignment.Number).ActiveToken.Exists(token => token >= assignment.FirstToken));
 
-    /// <summary>The worst work decides. The cluster does not learn of single failures, nor of the health of a hand-over.</summary>
+    /// <summary>Uses the worst health of all work on the partition. Single failures and normal stops are not reported.</summary>
     private Option<HealthChange> FindHealthChange(Assignment assignment)
     {
         var supervisors = Works.Values.ToSeq().Map(work => work.Find(assignment.Number)).Strict();

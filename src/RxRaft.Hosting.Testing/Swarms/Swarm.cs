@@ -168,7 +168,7 @@ public sealed class Swarm
     }
 
     /// <summary>Ends the run without requests. Within 90 s, the log must then stop growing for at least 30 s.</summary>
-    /// <param name="stopWork">Stops the application's commands, and ends the leases of nodes: followers renew them in the log.</param>
+    /// <param name="stopWork">Stops all work of the application that proposes commands, such as taking and releasing locks.</param>
     public Swarm WithIdleEnd(Action stopWork)
     {
         ArgumentNullException.ThrowIfNull(stopWork);

@@ -50,7 +50,7 @@ internal sealed record SwarmCase(ulong Seed, Action<Swarm> Configure)
         return $"{heading} {cause}:\n{smallest.Story.Tell(failure.Rule)}";
     }
 
-    /// <summary>Leaves out troubles until no single one can go. Many failures need none, so that is tried first.</summary>
+    /// <summary>Removes troubles until each remaining one is needed. Many failures need none, so that is tried first.</summary>
     private RunOutcome Shrink(RunOutcome failing)
     {
         var all = failing.Plan.ToArray();

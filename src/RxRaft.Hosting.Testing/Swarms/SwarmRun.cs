@@ -12,7 +12,7 @@ internal sealed class SwarmRun : IDisposable
     private readonly ProgressJudge progress;
     private readonly HonestyJudge honesty;
     private readonly List<Site> sites;
-    private string? mistake;        // of the test, so it needs no story
+    private string? mistake;        // an error in the test itself, which is thrown without a story
 
     private SwarmRun(SwarmCase test, Swarm swarm, Action<string>? trace)
     {

@@ -15,6 +15,6 @@ public interface ILeaseStateMachine<TState, TCommand, TResult> : IStateMachine<T
     /// <summary>Returns the command that carries one for the leases.</summary>
     TCommand Wrap(LeaseCommand command);
 
-    /// <summary>Returns what the result of such a command carries.</summary>
+    /// <summary>Returns the <c>LeaseResult</c> in the result of a command that <c>Wrap</c> has created.</summary>
     LeaseResult Unwrap(TResult result);
 }

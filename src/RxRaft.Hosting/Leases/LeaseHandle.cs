@@ -43,7 +43,7 @@ public sealed class LeaseHandle : IDisposable
     public void Confirm() => keeper.Step(new LeaseInput.Confirmed(Id.Number));
 
     /// <summary>Asks for the call of <c>onHeld</c>, which follows once the lease is confirmed and has half of its time left.</summary>
-    /// <param name="fencingToken">The latest one that was issued to the lease, or 0. Call this for each one, or the lease expires.</param>
+    /// <param name="fencingToken">The lease's latest token, or 0. Call this method for each new token, or the lease expires.</param>
     /// <remarks>Until it is held, a lease is lost only when the cluster says so. That lets a waiter keep its place in an outage.</remarks>
     public void Hold(long fencingToken) => keeper.Step(new LeaseInput.Wanted(Id.Number, fencingToken));
 

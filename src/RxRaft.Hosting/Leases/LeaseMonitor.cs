@@ -44,7 +44,7 @@ internal sealed class LeaseMonitor<TState, TCommand, TResult>(ILeaseStateMachine
         if (node is not { State: var state } follower || peers is null) return Renew(renew);
         if (state.LeaderId.Case is not NodeId leader || leader == state.Self) return Renew(renew);
 
-        // By then a silent leader is being replaced, and only the log can renew.
+        // After this timeout a silent leader is being replaced, and the next one needs a renewal in the log.
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var request = peers.RenewAsync(leader, follower.Part, RenewalFormat.WriteRequest(renew), timeout.Token);
         var expired = new TaskCompletionSource();

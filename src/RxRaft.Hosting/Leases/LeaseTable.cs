@@ -89,7 +89,7 @@ public sealed record LeaseTable
 
     /// <summary>Gives the next fencing token to a lease. It is the <see cref="LastToken"/> of the result.</summary>
     /// <exception cref="KeyNotFoundException">The lease does not exist.</exception>
-    /// <remarks>The holder must pass it to <see cref="LeaseHandle.Hold"/>. Otherwise only one more renewal counts.</remarks>
+    /// <remarks>The holder must pass it to <see cref="LeaseHandle.Hold"/>. Otherwise the lease is renewed only once more.</remarks>
     public LeaseTable IssueToken(LeaseId id, ApplyContext context)
     {
         var (entry, token) = (Entries[id], LastToken + 1);
@@ -152,7 +152,7 @@ public sealed record LeaseTable
         this with { Entries = Entries.SetItem(id, entry), NextCheck = entry.Deadline < NextCheck ? entry.Deadline : NextCheck };
 
     /// <remarks>
-    /// A process may be able to send although it sees no changes any more. It must not keep what it has got without knowing it.
+    /// A process may be able to send although it sees no changes any more. It must not keep a lock or partition unknowingly.
     /// </remarks>
     private (LeaseTable, IReadOnlyList<LeaseId>, LeaseResult) Renew(LeaseCommand.Renew renew, ApplyContext context)
     {
@@ -168,7 +168,7 @@ public sealed record LeaseTable
         return (table, [], new() { Refused = new(refused), Outdated = new(outdated) });
     }
 
-    /// <remarks>It sets no deadline. Only the leader knows what it has promised, and will set one when the renewals have ended.</remarks>
+    /// <remarks>It sets no deadline. Only the leader knows the latest renewal in memory, and sets one when renewals stop.</remarks>
     private (LeaseTable, IReadOnlyList<LeaseId>, LeaseResult) Revoke(LeaseId id) => Entries.GetValueOrDefault(id) is { } entry
         ? (Set(id, entry with { IsRevoked = true }), [], LeaseResult.Done)
         : (this, [], new() { Refused = Array(id.Number) });
@@ -197,7 +197,8 @@ public sealed record LeaseTable
 /// <param name="Version">The index of that renewal.</param>
 /// <param name="FirstToken">The first fencing token that was issued to it, or 0.</param>
 /// <param name="RequiredToken">
-/// The last token at that renewal, which the next one must show. Requiring the newest would starve a holder that keeps getting more.
+/// Its latest token at the time of that renewal. The next renewal must show at least this one. If the newest token were required, a
+/// holder that keeps getting new tokens could never renew.
 /// </param>
 /// <param name="IsRevoked">Whether an operator has revoked it, or it comes from before a restore.</param>
 internal sealed record LeaseEntry(

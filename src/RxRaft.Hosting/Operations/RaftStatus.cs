@@ -57,7 +57,7 @@ public sealed record RaftMemberStatus(
     /// <summary>Whether it is a voter that counts for <see cref="RaftStatus.FailureTolerance"/>. False without a leader.</summary>
     public bool IsAvailable { get; init; }
 
-    /// <summary>Whether its report is missing, although it is connected and has sent a message within <c>MaxElectionTimeout</c>.</summary>
+    /// <summary>Whether it has sent no status within 1 s, but another message within <c>MaxElectionTimeout</c>.</summary>
     /// <remarks>Its machine or its link is overloaded, or has failed only a moment ago. It does not count as available.</remarks>
     public bool IsSlow { get; init; }
 }

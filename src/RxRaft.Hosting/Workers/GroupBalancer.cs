@@ -14,7 +14,7 @@ internal sealed class GroupBalancer(GroupState group, LeaseTable leases, Func<Gu
     /// <summary>The members that can get partitions, in the order of their ids.</summary>
     private List<Guid> takers = [];
 
-    /// <summary>Whether sick members are spared. If all are sick, they must still do the work.</summary>
+    /// <summary>Whether sick members get smaller shares. If all are sick, they must still do the work.</summary>
     private bool hasHealthyTaker;
 
     private TimeSpan Now => context.ElapsedTime;
@@ -28,7 +28,7 @@ internal sealed class GroupBalancer(GroupState group, LeaseTable leases, Func<Gu
         return (group with { NextReview = FindNextReview() }, leases);
     }
 
-    /// <summary>Most members decide the number of partitions. It changes only when no work runs under the old one any more.</summary>
+    /// <summary>Uses the number of partitions that most members ask for. It changes only when no work runs under the old one.</summary>
     private void ChooseTakers()
     {
         var willing = group.Members.Where(member => member.Value.HasWork).ToList();
@@ -90,7 +90,7 @@ internal sealed class GroupBalancer(GroupState group, LeaseTable leases, Func<Gu
 
     private int CountProven(MemberState member) => member.Assignments.Count(assignment => Counts(assignment) && !assignment.IsTrial);
 
-    /// <summary>Failing partitions move on their own, and must not push any other away.</summary>
+    /// <summary>Failing partitions count in no share, so that their moves do not make other partitions move.</summary>
     private bool Counts(Assignment assignment) =>
         assignment is { IsRevoked: false, Health: not WorkHealth.Failing } && !group.Failing.ContainsKey(assignment.Number);
 

@@ -9,7 +9,7 @@ namespace RxRaft.Hosting;
 /// <param name="Partitions">The number under which all current assignments were made.</param>
 internal sealed record GroupState(int Partitions, ImmutableSortedDictionary<Guid, MemberState> Members)
 {
-    /// <summary>A member that dies within this time is young. After a crash loop, a new member must outlive it.</summary>
+    /// <summary>A death within this time after a join is early. After a crash loop, a new member waits this long for partitions.</summary>
     public static readonly TimeSpan Youth = TimeSpan.FromSeconds(30);
 
     /// <summary>Longer than the five minutes that Kubernetes waits at most before a restart.</summary>
@@ -22,7 +22,7 @@ internal sealed record GroupState(int Partitions, ImmutableSortedDictionary<Guid
     /// <summary>The partitions whose work has kept failing, and has not run anywhere since. They count in no member's share.</summary>
     public ImmutableSortedDictionary<int, FailingPartition> Failing { get; init; } = ImmutableSortedDictionary<int, FailingPartition>.Empty;
 
-    /// <summary>How many members in a row have died young.</summary>
+    /// <summary>How many members in a row have died soon after their join.</summary>
     public int YoungDeaths { get; init; }
 
     public TimeSpan LastYoungDeath { get; init; }
@@ -30,7 +30,7 @@ internal sealed record GroupState(int Partitions, ImmutableSortedDictionary<Guid
     /// <summary>Without members, the group stays until then, so that an alarm can report it.</summary>
     public TimeSpan KeptUntil { get; init; }
 
-    /// <summary>When a wait of a member, or the life of the group, ends next; the maximum for never.</summary>
+    /// <summary>When the next wait of a member ends, or the empty group is removed; the maximum for never.</summary>
     public TimeSpan NextReview { get; init; } = TimeSpan.MaxValue;
 
     public static GroupState Create(int partitions) => new(partitions, ImmutableSortedDictionary<Guid, MemberState>.Empty);
@@ -81,7 +81,7 @@ internal sealed record GroupState(int Partitions, ImmutableSortedDictionary<Guid
         });
     }
 
-    /// <summary>Lets the members of a node wait. If the node is not removed after all, they get their shares back.</summary>
+    /// <summary>Takes the shares from a node's members for a while. If the node is not removed after all, they get them back.</summary>
     public GroupState Drain(ulong node, TimeSpan now) => Members.Where(member => member.Value.Node == node)
         .Aggregate(this, (group, member) => group.SetMember(member.Key, member.Value with { WaitsUntil = now + DrainTime }));
 
@@ -121,7 +121,7 @@ internal sealed record GroupState(int Partitions, ImmutableSortedDictionary<Guid
     private GroupState MarkAsFailing(int number, Guid owner, TimeSpan probation) =>
         this with { Failing = Failing.SetItem(number, new(owner, HasMoved: Failing.ContainsKey(number), probation)) };
 
-    /// <remarks>Only a success elsewhere shows that a member is sick. Otherwise the partition, or a store that all use, may be.</remarks>
+    /// <remarks>Only a success elsewhere shows that a member is sick. Otherwise the cause may be the partition or a store.</remarks>
     private GroupState RecordSuccess(Guid id, Assignment assignment, TimeSpan now)
     {
         var failing = Failing.GetValueOrDefault(assignment.Number);

@@ -12,10 +12,10 @@ internal sealed record MemberState(string Value, LeaseId Lease, int Partitions, 
     /// <summary>Oldest first.</summary>
     public ImmutableList<Assignment> Assignments { get; init; } = [];
 
-    /// <summary>The latest token of its lease. Each change that it must see has a new one, which its renewals have to show.</summary>
+    /// <summary>The latest token of its lease. Each assignment or revocation issues a new one, which its renewals must show.</summary>
     public long Token { get; init; }
 
-    /// <summary>That of its latest report.</summary>
+    /// <summary>The sequence number of its latest report.</summary>
     public long Sequence { get; init; }
 
     /// <summary>Whether it has reported since its latest join, and so has seen the answer to that.</summary>

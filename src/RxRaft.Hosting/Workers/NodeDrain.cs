@@ -8,7 +8,7 @@ namespace RxRaft.Hosting;
 /// <summary>Moves work away from a node before it is removed. Afterwards it could not release its partitions any more.</summary>
 internal static class NodeDrain
 {
-    /// <summary>The node may be dead, or its work slow to stop. Its leases then expire.</summary>
+    /// <summary>The wait is limited, because the node may be dead, or its work slow to stop. Its leases then expire.</summary>
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(3);
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);

@@ -49,7 +49,7 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
     /// <returns>
     /// Completes when the token is cancelled or the member leaves, and all runs have returned. Fails if the node of this process halts.
     /// A run that throws is logged, and starts again after 1 s, 2 s, 4 s, 8 s and then every 10 s. If it has kept failing for 10 s, its
-    /// partition moves to another member. The others continue.
+    /// partition moves to another member, if there is one. The other partitions continue.
     /// </returns>
     /// <exception cref="InvalidOperationException">The group has no partitions.</exception>
     public Task RunWhileOwnerAsync(Func<OwnedPartition, CancellationToken, Task> work, CancellationToken cancellationToken = default)

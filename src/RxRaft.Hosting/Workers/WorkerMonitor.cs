@@ -9,7 +9,7 @@ namespace RxRaft.Hosting;
 /// <summary>Reports the partitions that no worker serves, while its node leads: as an alarm, and as a metric.</summary>
 internal sealed class WorkerMonitor(RaftNode<WorkerTable, WorkerCommand, WorkerResult> node)
 {
-    /// <summary>The first and the last one are 30 s apart. That is enough for a failing partition to move and run again.</summary>
+    /// <summary>The first and the last sample are 30 s apart. That is enough for a failing partition to move and run again.</summary>
     private const int AlarmSamples = 7;
 
     private const int MaxNamedGroups = 3, MaxNamedPartitions = 5;

@@ -151,7 +151,7 @@ internal sealed class WorkerRunner : IDisposable
         }
     }
 
-    /// <remarks>Not even a refusal ends the member. It would end the host, and so a voter that may be needed for the repair.</remarks>
+    /// <remarks>The member also retries after a refusal. An exception would stop the host, and with it perhaps a needed voter.</remarks>
     private void OnJoinFailed(int epoch, string problem, bool isRefused)
     {
         memberProblem = $"this process cannot join: {problem}";

@@ -9,10 +9,10 @@ internal readonly record struct ApplyCapacity()
 {
     public const int InitialCommands = 64;
 
-    /// <summary>Twice the wait that shows saturation. With less, a leader that is far slower than its followers would stay.</summary>
+    /// <summary>Twice the wait that shows saturation. With less, a far slower leader would not count as saturated, nor hand over.</summary>
     public static readonly TimeSpan Budget = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>A snapshot advances the applied index, but shows nothing about commands.</summary>
+    /// <summary>Limits each increase, because a snapshot advances the applied index without applying commands.</summary>
     private const int MaxGrowth = 4;
 
     private static readonly TimeSpan Memory = TimeSpan.FromSeconds(1);

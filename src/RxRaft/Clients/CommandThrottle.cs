@@ -7,7 +7,7 @@ namespace RxRaft;
 /// <summary>Limits the backlog by time: a node has only as many commands of each part in the log as <see cref="ApplyCapacity"/>.</summary>
 /// <remarks>
 /// <para>
-/// Nothing overtakes an entry in the log. So the other commands wait here, where the sessions take turns and those of other parts pass.
+/// The log has a fixed order. So the other commands wait here, where the sessions take turns, and other parts need not wait.
 /// A command that times out here costs the cluster nothing. Rejecting it instead would only make its caller send it again.
 /// </para>
 /// <para>

@@ -121,7 +121,7 @@ internal sealed class LeaderWorkRunner(LeaderWorkServices services, IScheduler s
     /// <summary>No other node does the work while this one leads, so the alarm also makes it hand over.</summary>
     private void UpdateAlarm()
     {
-        // Reported within the lock, so that the node gets the last change last.
+        // Reported within the lock, so that the node gets the changes in their order.
         lock (alarmGate)
         {
             var problems = WorkItems.AsEnumerable().Select(item => item.Problem).OfType<string>().Distinct().ToList();

@@ -56,7 +56,7 @@ public sealed class RaftPart<TState, TCommand, TResult> : RaftPart
     public IStateMachine<TState, TCommand, TResult> StateMachine { get; }
 
     /// <summary>Returns the tables that operators see of a state. By default none. Runs at a node, while commands are applied.</summary>
-    /// <remarks>It also gets the date of the node, for ages.</remarks>
+    /// <remarks>The second argument is the current date at that node, so that a table can show ages.</remarks>
     public Func<TState, DateTimeOffset, IEnumerable<PartTable>> Describe { get; init; } = (_, _) => [];
 
     internal override PartLevel MaxLevel => new(Name, StateMachine.MaxFeatureLevel);

@@ -24,7 +24,7 @@ internal sealed class WorkRun(
         if (!Interlocked.Exchange(ref hasBegun, true)) _ = RunAsync();
     }
 
-    /// <summary>Cancels the token. A run that has not begun ends at once, because its thread may never come.</summary>
+    /// <summary>Cancels the token. A run that has not begun ends at once, because no thread may become free for it.</summary>
     /// <param name="cancel">Chooses the thread for the callbacks of the token.</param>
     public void Cancel(Action<CancellationTokenSource> cancel)
     {

@@ -37,7 +37,7 @@ internal abstract record RouteEffect
 /// <param name="ProbeInterval">While the best node cannot serve, the client looks for a better one this often, at first.</param>
 internal sealed record ClientRoute(TimeSpan ProbeInterval) : IReducer<ClientRoute, RouteInput, RouteEffect>
 {
-    /// <summary>Then the interval doubles: all clients probe together, while the nodes need their processors for an election.</summary>
+    /// <summary>After these rounds the interval doubles, because all clients probe at once while the nodes hold an election.</summary>
     private const int QuickProbeRounds = 6;
 
     private const int MaxProbeDoublings = 3;
@@ -75,7 +75,7 @@ internal sealed record ClientRoute(TimeSpan ProbeInterval) : IReducer<ClientRout
 
     private long AddedLinks { get; init; }
 
-    /// <summary>Since the best node last could serve.</summary>
+    /// <summary>The number of rounds since the best node could last serve.</summary>
     private int ProbeRounds { get; init; }
 
     public Next Step(RouteInput input, MonotonicTime now) => Apply(input, now)

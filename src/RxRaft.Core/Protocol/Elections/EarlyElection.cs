@@ -65,7 +65,7 @@ internal static class EarlyElection
     /// <summary>Decides between two early pre-candidates, after this node has answered the other one.</summary>
     /// <remarks>
     /// The preferred one asks again, because its first request may have arrived before the other had lost the leader. A node that has
-    /// yielded begins now, if its log is longer.
+    /// let the others campaign first starts now, if its log is longer.
     /// </remarks>
     public static Transition ResolveRivalry(NodeState state, NodeId rival, PreVote request, bool granted) =>
         !Allows(state, request) ? state.ToTransition()

@@ -3,7 +3,7 @@ using static RxRaft.Protocol.Role;
 
 namespace RxRaft.Protocol;
 
-/// <summary>What would keep a node from serving as the leader, although it sends heartbeats. The worst comes first.</summary>
+/// <summary>What keeps a node from serving as the leader, although it sends heartbeats. After None, the worst comes first.</summary>
 internal enum Impairment
 {
     None, ApplyStopped, FullLog, LowDiskSpace, StalledStateMachine, StalledDisk, FailingWork, SaturatedStateMachine,
@@ -11,14 +11,14 @@ internal enum Impairment
 
 /// <summary>Moves the leadership from a node that cannot serve to a voter that can.</summary>
 /// <remarks>
-/// Such a leader still sends heartbeats, so no election would replace it. It decides when a follower replies, so the target is known to
-/// run, and to be without the leader's impairment. So trouble that all nodes share moves nothing. Only leader work cannot be judged at a
-/// follower: there each voter gets one try. Safety depends on none of this: it only starts an ordinary transfer (§3.10), or delays a
-/// campaign.
+/// Such a leader still sends heartbeats, so no election would replace it. The decision is made when a follower replies, so the target is
+/// known to run, and not to have the leader's impairment. A problem that all nodes share therefore causes no transfer. The exception is
+/// leader work, which runs at no follower: it is tried once at each voter. Safety depends on none of this: it only starts an ordinary
+/// transfer (§3.10), or delays a campaign.
 /// </remarks>
 internal static class LeaderFitness
 {
-    /// <summary>For so long after a hand-over, a node whose work has failed is not tried again. A store that all use may be down.</summary>
+    /// <summary>How long a node whose work has failed is not chosen again. Otherwise a shared fault would keep moving the leader.</summary>
     private static readonly TimeSpan FailedWorkMemory = TimeSpan.FromMinutes(10);
 
     /// <summary>Returns the worst impairment of the node itself.</summary>
@@ -81,7 +81,7 @@ internal static class LeaderFitness
     {
         var isAhead = follower.LastApplied > state.LastApplied;
 
-        // A leader that still completes commands keeps the leadership from a voter that would soon return it.
+        // A leader that still completes commands does not hand over to a voter that would soon hand back.
         var wouldStay = LeaderPreference.GetPriority(state, node) > 0 && !follower.HasFailedWork
             && !SlowStorage.IsFarSlower(state, leader, node);
         return impairment switch

@@ -54,7 +54,7 @@ internal static class SlowStorage
     public static TimeSpan GetWriteRoundTimeout(NodeState state) => state.Configuration.MemberSet.Fold(
         state.WriteRoundTimeout, (longest, member) => Durations.Max(longest, GetWriteRoundTimeout(state, member)));
 
-    /// <summary>Whether the running write takes so long that the answers and snapshots behind it would hold up a cluster.</summary>
+    /// <summary>Whether the running write has taken so long that the replies and snapshots that wait for it delay the cluster.</summary>
     public static bool IsStalled(NodeState state) =>
         state.Storage.SlowWriteStart != MonotonicTime.Never && state.Now - state.Storage.SlowWriteStart >= GetStallTime(state);
 

@@ -9,7 +9,8 @@ namespace RxRaft;
 /// <remarks>
 /// The stream has an ordered session to itself (<see cref="Payload.OpenSession.IsOrdered"/>). So the order is kept where commands are
 /// applied, whatever happens here or in the network, and no other caller waits for a gap of this stream. Only single attempts have a
-/// deadline: a stream that gave up in an outage would leave its last commands in doubt, and a live source cannot be started again.
+/// deadline: a stream that gave up in an outage would leave the outcome of its last commands unknown, and a live source cannot be
+/// started again.
 /// </remarks>
 internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResult>
 {

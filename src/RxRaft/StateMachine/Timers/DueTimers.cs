@@ -155,7 +155,7 @@ internal sealed class DueTimers<TState, TCommand, TResult>(
     /// <summary>Finds out whether the timer's command sets a timer to "now", whose command does so again, and so on.</summary>
     /// <remarks>
     /// The state shows only its first timer. So the clock is set to this timer's deadline, which puts a new timer before all that wait.
-    /// Unlike those of a backlog, its deadline changes if the command gets another time.
+    /// The deadline of that new timer changes if the command gets another time. The deadlines in a backlog do not.
     /// </remarks>
     private bool DetectLoop(DueTimer timer, TState state, ApplyContext context, MonotonicTime now)
     {

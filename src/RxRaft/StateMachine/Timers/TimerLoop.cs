@@ -2,8 +2,8 @@ namespace RxRaft;
 
 /// <summary>What a leader knows about a timer whose command sets it to "now" again and again. The default is no such timer.</summary>
 /// <remarks>
-/// Such a timer is never late and never done. A limit for the rate would also slow down a real backlog. So the timers of its clock fire
-/// with a delay instead: a loop then turns once for each delay, and any number of other timers still pass.
+/// Such a timer is never late, but it fills the log. A rate limit would also slow down a real backlog. So the timers of its clock fire
+/// with a delay instead: a loop then writes one entry for each delay, and the number of other timers is not limited.
 /// </remarks>
 /// <param name="Batches">The number of batches in which a loop was found, since the clock last had no timer that was due.</param>
 /// <param name="Command">The first looping command, as text. It stays, because each new text would be logged as an alarm.</param>
@@ -25,7 +25,7 @@ internal readonly record struct TimerLoop(int Batches, MonotonicTime FirstSeen, 
 
     public bool IsAlarming => IsThrottled && LastSeen - FirstSeen >= TimerLateness.Limit;
 
-    /// <summary>Returns the knowledge after one more batch with a looping command.</summary>
+    /// <summary>Records one more batch with a looping command.</summary>
     public TimerLoop Observe(string command, TimeSpan backdating, MonotonicTime now) => Batches == 0
         ? new(Batches: 1, now, now, command, backdating)
         : this with { Batches = Math.Min(Batches + 1, FreeBatches), LastSeen = now, Backdating = backdating };
