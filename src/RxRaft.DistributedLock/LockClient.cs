@@ -131,7 +131,7 @@ internal sealed class LockClient(LockConnection connection, LeaseKeeper keeper, 
     private async Task<LocalRequest?> RequestAsync(LockTarget target, TimeSpan? deadline, CancellationToken cancellationToken)
     {
         ObjectDisposedException.ThrowIf(disposed.IsCancellationRequested, typeof(RaftLockProvider));
-        if (hasMissedAnswer) await RequireAnswerAsync(cancellationToken).ConfigureAwait(false);
+        if (hasMissedAnswer) await ConfirmCurrentStateAsync(cancellationToken).ConfigureAwait(false);
 
         var request = new LocalRequest(keeper, Continuations, (token, reason) => metrics.RecordLost(target.Name, token, reason, CanBlock));
         var (lease, needsRelease) = (request.Lease, true);
@@ -184,7 +184,7 @@ internal sealed class LockClient(LockConnection connection, LeaseKeeper keeper, 
     }
 
     /// <summary>A node that applies nothing may still forward commands. Each request would then block the lock, unused.</summary>
-    private async Task RequireAnswerAsync(CancellationToken cancellationToken)
+    private async Task ConfirmCurrentStateAsync(CancellationToken cancellationToken)
     {
         await connection.Read(cancellationToken).ConfigureAwait(false);
         hasMissedAnswer = false;

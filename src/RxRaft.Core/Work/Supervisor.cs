@@ -10,14 +10,14 @@ namespace RxRaft;
 internal sealed record Supervisor : IReducer<Supervisor, SupervisorInput, SupervisorEffect>
 {
     /// <summary>Work is <see cref="WorkHealth.Failing"/> or <see cref="WorkHealth.Stuck"/> after this time.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    public static readonly TimeSpan UnhealthyAfter = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(1), MaxPause = TimeSpan.FromSeconds(10);
 
     /// <summary>Above the usual timeouts, such as the 100 s of <c>HttpClient</c>. A failure after a longer run is a new one.</summary>
     private static readonly TimeSpan LongRun = TimeSpan.FromMinutes(2);
 
-    public static TimeSpan MaxProbation => LongRun + Patience;
+    public static TimeSpan MaxProbation => LongRun + UnhealthyAfter;
 
     public WorkPhase Phase { get; private init; } = new WorkPhase.Idle();
 
@@ -44,7 +44,7 @@ internal sealed record Supervisor : IReducer<Supervisor, SupervisorInput, Superv
     {
         (WorkPhase.Running(var since), not WorkHealth.Working) => since + Probation,
         (WorkPhase.Pausing(var until), _) => until,
-        (WorkPhase.Stopping(var since, _), not WorkHealth.Stuck) => since + Patience,
+        (WorkPhase.Stopping(var since, _), not WorkHealth.Stuck) => since + UnhealthyAfter,
         _ => MonotonicTime.Never,
     };
 
@@ -57,12 +57,12 @@ internal sealed record Supervisor : IReducer<Supervisor, SupervisorInput, Superv
         (_, SupervisorInput.Granted granted) => Withdraw(now).Then(withdrawn => withdrawn.Grant(granted, now)),
         (_, SupervisorInput.Withdrawn) => Withdraw(now),
 
-        (WorkPhase.Running, SupervisorInput.Returned) => Rest() with { FinishedToken = Token, Failures = None },
-        (WorkPhase.Running, SupervisorInput.Interrupted) => Rest() with { Token = None, Failures = None },
+        (WorkPhase.Running, SupervisorInput.Returned) => ToIdle() with { FinishedToken = Token, Failures = None },
+        (WorkPhase.Running, SupervisorInput.Interrupted) => ToIdle() with { Token = None, Failures = None },
         (WorkPhase.Running(var since), SupervisorInput.Failed(var error)) => Pause(error, now - since, now),
 
         // Work that is being stopped may fail in any way, such as with a token that its store refuses.
-        (WorkPhase.Stopping, SupervisorInput.Returned or SupervisorInput.Interrupted or SupervisorInput.Failed) => Rest().Start(now),
+        (WorkPhase.Stopping, SupervisorInput.Returned or SupervisorInput.Interrupted or SupervisorInput.Failed) => ToIdle().Start(now),
 
         (WorkPhase.Running, SupervisorInput.Tick) when now >= Deadline => this with { Health = WorkHealth.Working },
         (WorkPhase.Pausing, SupervisorInput.Tick) when now >= Deadline => Run(now),
@@ -73,7 +73,7 @@ internal sealed record Supervisor : IReducer<Supervisor, SupervisorInput, Superv
     /// <summary>Returns for how long a cancelled run has not returned; zero if there is none.</summary>
     public TimeSpan GetStoppingTime(MonotonicTime now) => Phase is WorkPhase.Stopping stopping ? now - stopping.Since : TimeSpan.Zero;
 
-    private Supervisor Rest() => this with { Phase = new WorkPhase.Idle(), Health = WorkHealth.Working };
+    private Supervisor ToIdle() => this with { Phase = new WorkPhase.Idle(), Health = WorkHealth.Working };
 
     private Next Withdraw(MonotonicTime now)
     {
@@ -81,9 +81,9 @@ internal sealed record Supervisor : IReducer<Supervisor, SupervisorInput, Superv
         return (Phase, Token.Case) switch
         {
             (WorkPhase.Running, long token) =>
-                new Next(withdrawn.Rest() with { Phase = new WorkPhase.Stopping(now, token) }, SupervisorEffect.Cancel),
+                new Next(withdrawn.ToIdle() with { Phase = new WorkPhase.Stopping(now, token) }, SupervisorEffect.Cancel),
             (WorkPhase.Stopping, _) => withdrawn,
-            _ => withdrawn.Rest(),
+            _ => withdrawn.ToIdle(),
         };
     }
 
@@ -109,11 +109,11 @@ internal sealed record Supervisor : IReducer<Supervisor, SupervisorInput, Superv
         return this with
         {
             Phase = new WorkPhase.Pausing(now + streak.Pause),
-            Health = now - streak.Since >= Patience ? WorkHealth.Failing : WorkHealth.Unproven,
+            Health = now - streak.Since >= UnhealthyAfter ? WorkHealth.Failing : WorkHealth.Unproven,
             Failures = streak,
 
             // Work that fails after a timeout seems healthy until then, so the next run must last longer than this one.
-            Probation = isLongRun ? Patience : runLength + Patience,
+            Probation = isLongRun ? UnhealthyAfter : runLength + UnhealthyAfter,
         };
     }
 }

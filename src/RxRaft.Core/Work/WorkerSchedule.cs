@@ -41,7 +41,7 @@ internal sealed record WorkerSchedule : IReducer<WorkerSchedule, WorkerInput, Wo
     private bool IsReporting { get; init; }
 
     /// <summary>Whether something has changed that may need a report.</summary>
-    private bool HasNews { get; init; }
+    private bool NeedsReport { get; init; }
 
     public Next Step(WorkerInput input, MonotonicTime now) => Record(input, now)
         .Then(schedule => schedule.EndWorks())
@@ -63,14 +63,14 @@ internal sealed record WorkerSchedule : IReducer<WorkerSchedule, WorkerInput, Wo
         (MemberPhase.Joining, WorkerInput.JoinFailed(var epoch, var isRefused)) when epoch == Epoch =>
             this with { Phase = MemberPhase.Outside, RetryAt = now + (isRefused ? RefusalPause : RetryPause) },
         (MemberPhase.Joining, WorkerInput.LeaseHeld(var epoch)) when epoch == Epoch => new Next(
-            this with { Phase = MemberPhase.Holding, LastReport = None, IsReporting = false, HasNews = true },
+            this with { Phase = MemberPhase.Holding, LastReport = None, IsReporting = false, NeedsReport = true },
             new WorkerEffect.Observe(epoch)),
         (MemberPhase.Joining or MemberPhase.Holding, WorkerInput.LeaseLost(var epoch)) when epoch == Epoch =>
             (this with { Phase = MemberPhase.Outside, Assignments = default, RetryAt = MonotonicTime.Never }).AdjustRuns(now),
         (MemberPhase.Holding, WorkerInput.Assigned(var epoch, var assignments)) when epoch == Epoch => Assign(assignments).AdjustRuns(now),
         (MemberPhase.Holding, WorkerInput.ReportEnded(var sequence, var isApplied)) when sequence == Sequence && IsReporting => isApplied
             ? this with { IsReporting = false }
-            : this with { IsReporting = false, LastReport = None, HasNews = true, RetryAt = now + RetryPause },
+            : this with { IsReporting = false, LastReport = None, NeedsReport = true, RetryAt = now + RetryPause },
 
         (_, WorkerInput.WorkAdded(var work)) => (this with { Works = Works.Add(work, new(IsEnding: IsLeaving)) }).AdjustRuns(now),
         (_, WorkerInput.WorkRemoved(var work)) when Works.ContainsKey(work) => BeginEnd(work).AdjustRuns(now),
@@ -102,7 +102,7 @@ internal sealed record WorkerSchedule : IReducer<WorkerSchedule, WorkerInput, Wo
                     changes = changes.Add((new(number, partition), new SupervisorInput.Granted(assignment.Token, assignment.Probation)));
         }
 
-        return new Next(this with { HasNews = true }).ThenEach(changes, (schedule, one) => schedule.Supervise(one.Run, one.Input, now));
+        return new Next(this with { NeedsReport = true }).ThenEach(changes, (schedule, one) => schedule.Supervise(one.Run, one.Input, now));
     }
 
     private Next TickSupervisors(MonotonicTime now)
@@ -129,8 +129,9 @@ internal sealed record WorkerSchedule : IReducer<WorkerSchedule, WorkerInput, Wo
             Works = Works.SetItem(run.Work, work.Set(run.Partition, after)),
             Deadlines = after.Deadline == MonotonicTime.Never ? deadlines : deadlines.Add((after.Deadline, run)),
         };
-        var hasNews = HasNews || Assignments.Find(run.Partition).Exists(one => one.IsRevoked || updated.FindHealthChange(one).IsSome);
-        var decision = new Next(updated with { HasNews = hasNews }, effects.Map(ToOwnEffect).Strict());
+        var needsReport = NeedsReport
+            || Assignments.Find(run.Partition).Exists(one => one.IsRevoked || updated.FindHealthChange(one).IsSome);
+        var decision = new Next(updated with { NeedsReport = needsReport }, effects.Map(ToOwnEffect).Strict());
         var hasBecomeStuck = after.Health == WorkHealth.Stuck && before.Health != WorkHealth.Stuck;
         return hasBecomeStuck ? decision.With(new WorkerEffect.WarnOfStuckRun(run)) : decision;
 
@@ -160,7 +161,7 @@ internal sealed record WorkerSchedule : IReducer<WorkerSchedule, WorkerInput, Wo
 
     private Next Report()
     {
-        if (Phase != MemberPhase.Holding || !HasNews || IsReporting || RetryAt != MonotonicTime.Never) return this;
+        if (Phase != MemberPhase.Holding || !NeedsReport || IsReporting || RetryAt != MonotonicTime.Never) return this;
 
         var assignments = Assignments.Values.ToSeq().Strict();
         var report = new WorkerEffect.Report(
@@ -168,7 +169,7 @@ internal sealed record WorkerSchedule : IReducer<WorkerSchedule, WorkerInput, Wo
             HasWork: Works.Exists(work => !work.IsEnding),
             Released: assignments.Filter(one => one.IsRevoked && !IsActiveOn(one)).Map(one => one.Token).Strict(),
             Health: assignments.Choose(FindHealthChange).Strict());
-        var informed = this with { HasNews = false };
+        var informed = this with { NeedsReport = false };
         return LastReport.Exists(last => Covers(last, report))
             ? informed
             : new Next(informed with { Sequence = report.Sequence, LastReport = report, IsReporting = true }, report);

@@ -117,7 +117,7 @@ internal static partial class LogMessages
     [LoggerMessage(73, LogLevel.Warning, "This process has lost its lease in the group '{Group}', and stops its work: {Reason}")]
     public static partial void MemberLeaseLost(this ILogger logger, string group, string reason);
 
-    [LoggerMessage(75, LogLevel.Warning, "The work on partition {Partition} of '{Group}' does not end: let it obey its cancellation")]
+    [LoggerMessage(75, LogLevel.Warning, "The work on partition {Partition} of '{Group}' does not end: pass its token to every call")]
     public static partial void PartitionWorkStuck(this ILogger logger, int partition, string group);
 
     [LoggerMessage(17, LogLevel.Information, "{Node} records its inputs in the journal {Directory}")]

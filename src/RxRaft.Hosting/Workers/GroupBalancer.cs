@@ -12,29 +12,29 @@ namespace RxRaft.Hosting;
 internal sealed class GroupBalancer(GroupState group, LeaseTable leases, Func<Guid, int> getOtherLoad, ApplyContext context)
 {
     /// <summary>The members that can get partitions, in the order of their ids.</summary>
-    private List<Guid> takers = [];
+    private List<Guid> assignees = [];
 
     /// <summary>Whether sick members get smaller shares. If all are sick, they must still do the work.</summary>
-    private bool hasHealthyTaker;
+    private bool hasHealthyAssignee;
 
     private TimeSpan Now => context.ElapsedTime;
 
     public (GroupState Group, LeaseTable Leases) Run()
     {
-        ChooseTakers();
+        ChooseAssignees();
         var shares = ComputeShares();
         foreach (var id in group.Members.Keys) RevokeAbove(id, shares.GetValueOrDefault(id));
-        if (takers is not [] && leases.TokenProblem.IsNone) AssignFree();
+        if (assignees is not [] && leases.TokenProblem.IsNone) AssignFree();
         return (group with { NextReview = FindNextReview() }, leases);
     }
 
     /// <summary>Uses the number of partitions that most members ask for. It changes only when no work runs under the old one.</summary>
-    private void ChooseTakers()
+    private void ChooseAssignees()
     {
         var willing = group.Members.Where(member => member.Value.HasWork).ToList();
         var established = willing.FindAll(member => member.Value.WaitsUntil <= Now);
-        var voters = established is [] ? willing : established;
-        var wanted = voters.CountBy(member => member.Value.Partitions)
+        var eligible = established is [] ? willing : established;
+        var wanted = eligible.CountBy(member => member.Value.Partitions)
             .OrderByDescending(votes => votes.Value).ThenByDescending(votes => votes.Key == group.Partitions).ThenBy(votes => votes.Key)
             .Select(votes => votes.Key).FirstOrDefault(group.Partitions);
         if (wanted != group.Partitions)
@@ -44,9 +44,9 @@ internal sealed class GroupBalancer(GroupState group, LeaseTable leases, Func<Gu
             group = group with { Partitions = wanted, Failing = group.Failing.Clear() };
         }
 
-        takers = [.. voters.Where(member => member.Value.Partitions == wanted).Select(member => member.Key)];
-        foreach (var id in takers) EndWaits(id);
-        hasHealthyTaker = takers.Exists(id => group.Members[id].Sickness is null);
+        assignees = [.. eligible.Where(member => member.Value.Partitions == wanted).Select(member => member.Key)];
+        foreach (var id in assignees) EndWaits(id);
+        hasHealthyAssignee = assignees.Exists(id => group.Members[id].Sickness is null);
     }
 
     private void EndWaits(Guid id)
@@ -56,7 +56,7 @@ internal sealed class GroupBalancer(GroupState group, LeaseTable leases, Func<Gu
         if (member.Sickness is { } sickness && sickness.RestsUntil <= Now)
         {
             // A member that does a full share needs no trial.
-            var isWell = CountProven(member) >= Math.Max(1, group.Partitions / takers.Count);
+            var isWell = CountProven(member) >= Math.Max(1, group.Partitions / assignees.Count);
             if (isWell || sickness.IsResting) member = member with { Sickness = isWell ? null : sickness with { RestsUntil = default } };
         }
 
@@ -67,19 +67,19 @@ internal sealed class GroupBalancer(GroupState group, LeaseTable leases, Func<Gu
     private Dictionary<Guid, int> ComputeShares()
     {
         var (shares, rest) = (new Dictionary<Guid, int>(), group.Partitions);
-        var sick = takers.Where(id => hasHealthyTaker && group.Members[id].Sickness is not null);
+        var sick = assignees.Where(id => hasHealthyAssignee && group.Members[id].Sickness is not null);
         foreach (var (id, capacity) in sick.Select(id => (Id: id, Capacity: GetCapacity(group.Members[id]))).OrderBy(one => one.Capacity))
         {
-            if (capacity > rest / (takers.Count - shares.Count)) break;
+            if (capacity > rest / (assignees.Count - shares.Count)) break;
 
             shares[id] = capacity;
             rest -= capacity;
         }
 
         // The larger shares go to the processes with the least other work. Among those, the fewest partitions move.
-        var ranking = takers.Where(id => !shares.ContainsKey(id))
+        var ranking = assignees.Where(id => !shares.ContainsKey(id))
             .OrderBy(id => getOtherLoad(group.Members[id].Lease.Holder))
-            .ThenByDescending(id => group.Members[id].Assignments.Count(Counts))
+            .ThenByDescending(id => group.Members[id].Assignments.Count(IsInShare))
             .ToList();
         var (share, largerShares) = Math.DivRem(rest, Math.Max(ranking.Count, 1));
         foreach (var (rank, id) in ranking.Index()) shares[id] = rank < largerShares ? share + 1 : share;
@@ -88,10 +88,10 @@ internal sealed class GroupBalancer(GroupState group, LeaseTable leases, Func<Gu
 
     private int GetCapacity(MemberState sick) => CountProven(sick) + (sick.Sickness!.IsResting ? 0 : 1);
 
-    private int CountProven(MemberState member) => member.Assignments.Count(assignment => Counts(assignment) && !assignment.IsTrial);
+    private int CountProven(MemberState member) => member.Assignments.Count(assignment => IsInShare(assignment) && !assignment.IsTrial);
 
     /// <summary>Failing partitions count in no share, so that their moves do not make other partitions move.</summary>
-    private bool Counts(Assignment assignment) =>
+    private bool IsInShare(Assignment assignment) =>
         assignment is { IsRevoked: false, Health: not WorkHealth.Failing } && !group.Failing.ContainsKey(assignment.Number);
 
     /// <summary>Revokes what keeps failing here, and the surplus: the newest, whose caches have had the least time to fill.</summary>
@@ -100,8 +100,8 @@ internal sealed class GroupBalancer(GroupState group, LeaseTable leases, Func<Gu
         var member = group.Members[id];
         if (member.Share == share && member.Assignments.IsEmpty) return;
 
-        var isTaker = takers.BinarySearch(id) >= 0;
-        var surplus = member.Assignments.Where(Counts).Skip(share).ToHashSet();
+        var isAssignee = assignees.BinarySearch(id) >= 0;
+        var surplus = member.Assignments.Where(IsInShare).Skip(share).ToHashSet();
         if (member.Assignments.Exists(MustMove))
         {
             var assignments = member.Assignments.ConvertAll(one => MustMove(one) ? one with { IsRevoked = true } : one);
@@ -115,7 +115,7 @@ internal sealed class GroupBalancer(GroupState group, LeaseTable leases, Func<Gu
         group = group.SetMember(id, member with { Share = share });
 
         bool MustMove(Assignment one) =>
-            !one.IsRevoked && (!isTaker || surplus.Contains(one) || (one.Health == WorkHealth.Failing && takers.Count > 1));
+            !one.IsRevoked && (!isAssignee || surplus.Contains(one) || (one.Health == WorkHealth.Failing && assignees.Count > 1));
     }
 
     private void AssignFree()
@@ -125,26 +125,26 @@ internal sealed class GroupBalancer(GroupState group, LeaseTable leases, Func<Gu
         if (free.Count == 0) return;
 
         var open = new SortedSet<(int Count, Guid Id)>(
-            takers.Select(id => (Count: group.Members[id].Assignments.Count(Counts), Id: id)).Where(HasRoom));
+            assignees.Select(id => (Count: group.Members[id].Assignments.Count(IsInShare), Id: id)).Where(HasRoom));
         foreach (var number in free[false])
         {
             var (count, id) = open.Min;
             open.Remove((count, id));
             if (HasRoom((count + 1, id))) open.Add((count + 1, id));
 
-            var trial = hasHealthyTaker ? group.Members[id].Sickness : null;
+            var trial = hasHealthyAssignee ? group.Members[id].Sickness : null;
             Assign(id, number, trial?.Probation ?? TimeSpan.Zero, isTrial: trial is not null);
         }
 
         foreach (var number in free[true]) Assign(ChooseNextOwner(group.Failing[number]), number, group.Failing[number].Probation, false);
 
-        bool HasRoom((int Count, Guid Id) taker) => taker.Count < group.Members[taker.Id].Share;
+        bool HasRoom((int Count, Guid Id) assignee) => assignee.Count < group.Members[assignee.Id].Share;
     }
 
     /// <summary>First the healthy member with the fewest partitions. After that each in turn, so that none is left out.</summary>
     private Guid ChooseNextOwner(FailingPartition partition) => partition.HasMoved
-        ? takers.FirstOrDefault(id => id > partition.LastOwner, takers[0])
-        : takers.MinBy(id => (id == partition.LastOwner, group.Members[id].Sickness is not null, group.Members[id].Assignments.Count));
+        ? assignees.FirstOrDefault(id => id > partition.LastOwner, assignees[0])
+        : assignees.MinBy(id => (id == partition.LastOwner, group.Members[id].Sickness is not null, group.Members[id].Assignments.Count));
 
     private void Assign(Guid id, int number, TimeSpan probation, bool isTrial)
     {

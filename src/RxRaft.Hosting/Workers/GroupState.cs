@@ -10,7 +10,7 @@ namespace RxRaft.Hosting;
 internal sealed record GroupState(int Partitions, ImmutableSortedDictionary<Guid, MemberState> Members)
 {
     /// <summary>A death within this time after a join is early. After a crash loop, a new member waits this long for partitions.</summary>
-    public static readonly TimeSpan Youth = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan MinUptime = TimeSpan.FromSeconds(30);
 
     /// <summary>Longer than the five minutes that Kubernetes waits at most before a restart.</summary>
     private static readonly TimeSpan CrashMemory = TimeSpan.FromMinutes(6);
@@ -23,9 +23,9 @@ internal sealed record GroupState(int Partitions, ImmutableSortedDictionary<Guid
     public ImmutableSortedDictionary<int, FailingPartition> Failing { get; init; } = ImmutableSortedDictionary<int, FailingPartition>.Empty;
 
     /// <summary>How many members in a row have died soon after their join.</summary>
-    public int YoungDeaths { get; init; }
+    public int EarlyCrashes { get; init; }
 
-    public TimeSpan LastYoungDeath { get; init; }
+    public TimeSpan LastEarlyCrash { get; init; }
 
     /// <summary>Without members, the group stays until then, so that an alarm can report it.</summary>
     public TimeSpan KeptUntil { get; init; }
@@ -39,9 +39,9 @@ internal sealed record GroupState(int Partitions, ImmutableSortedDictionary<Guid
 
     /// <remarks>In a crash loop, each start would take partitions, and keep them idle until its lease expires.</remarks>
     public MemberState CreateMember(WorkerCommand.Join join, TimeSpan now) =>
-        new(join.Value, join.Lease, join.Partitions, YoungUntil: now + Youth + join.Lifetime)
+        new(join.Value, join.Lease, join.Partitions, StableAfter: now + MinUptime + join.Lifetime)
         {
-            WaitsUntil = CountRecentYoungDeaths(now) >= 2 ? now + Youth : TimeSpan.Zero,
+            WaitsUntil = CountRecentCrashes(now) >= 2 ? now + MinUptime : TimeSpan.Zero,
         };
 
     /// <param name="hasDied">False if it has left on request.</param>
@@ -49,13 +49,13 @@ internal sealed record GroupState(int Partitions, ImmutableSortedDictionary<Guid
     {
         var member = Members[id];
         var rest = this with { Members = Members.Remove(id) };
-        if (!hasDied) return rest with { YoungDeaths = now >= member.YoungUntil ? 0 : YoungDeaths, KeptUntil = TimeSpan.Zero };
+        if (!hasDied) return rest with { EarlyCrashes = now >= member.StableAfter ? 0 : EarlyCrashes, KeptUntil = TimeSpan.Zero };
         if (!member.HasWork) return rest;
 
         var remembered = rest with { KeptUntil = now + AbandonedMemory };
-        return now >= member.YoungUntil
-            ? remembered with { YoungDeaths = 0 }
-            : remembered with { YoungDeaths = Math.Min(CountRecentYoungDeaths(now) + 1, 2), LastYoungDeath = now };
+        return now >= member.StableAfter
+            ? remembered with { EarlyCrashes = 0 }
+            : remembered with { EarlyCrashes = Math.Min(CountRecentCrashes(now) + 1, 2), LastEarlyCrash = now };
     }
 
     public GroupState Record(WorkerCommand.Report report, TimeSpan now)
@@ -102,11 +102,11 @@ internal sealed record GroupState(int Partitions, ImmutableSortedDictionary<Guid
         : assignment.IsRevoked ? PartitionState.Stopping
         : PartitionState.Working;
 
-    private int CountRecentYoungDeaths(TimeSpan now) => now < LastYoungDeath + CrashMemory ? YoungDeaths : 0;
+    private int CountRecentCrashes(TimeSpan now) => now < LastEarlyCrash + CrashMemory ? EarlyCrashes : 0;
 
     private (GroupState, Assignment) RecordHealth(Guid id, Assignment assignment, HealthChange change, TimeSpan now)
     {
-        var probation = Durations.Min(Durations.Max(change.Probation, Supervisor.Patience), Supervisor.MaxProbation);
+        var probation = Durations.Min(Durations.Max(change.Probation, Supervisor.UnhealthyAfter), Supervisor.MaxProbation);
         var changed = assignment with { Health = change.Health };
         return change.Health switch
         {

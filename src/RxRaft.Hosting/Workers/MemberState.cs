@@ -6,8 +6,8 @@ namespace RxRaft.Hosting;
 
 /// <summary>One member of a group, in the replicated state. Times are those of the replicated clock.</summary>
 /// <param name="Partitions">The number of partitions that it has asked for. It gets some only while its group has that number.</param>
-/// <param name="YoungUntil">If its lease expires before this time, it has died soon after its start.</param>
-internal sealed record MemberState(string Value, LeaseId Lease, int Partitions, TimeSpan YoungUntil)
+/// <param name="StableAfter">If its lease expires before this time, it has died soon after its start.</param>
+internal sealed record MemberState(string Value, LeaseId Lease, int Partitions, TimeSpan StableAfter)
 {
     /// <summary>Oldest first.</summary>
     public ImmutableList<Assignment> Assignments { get; init; } = [];

@@ -44,7 +44,7 @@ internal sealed class WorkerMonitor(RaftNode<WorkerTable, WorkerCommand, WorkerR
     private static string? Describe(Survey survey)
     {
         var groups = survey.Streaks.Where(group => group.Samples >= AlarmSamples).Select(group => group.Name).ToList();
-        var more = groups.Count > MaxNamedGroups ? $". So it is in {groups.Count - MaxNamedGroups} more groups: run 'rxraft parts'" : "";
+        var more = groups.Count > MaxNamedGroups ? $". 'rxraft parts' shows {groups.Count - MaxNamedGroups} more such groups" : "";
         return groups is [] ? null : string.Join(". ", groups.Take(MaxNamedGroups).Select(name => Describe(survey.Table!, name))) + more;
     }
 

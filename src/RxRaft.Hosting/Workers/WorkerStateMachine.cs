@@ -178,7 +178,7 @@ internal sealed class WorkerStateMachine(int maxMembers = 2_000, int maxGroups =
         return (table.Groups.GetValueOrDefault(name), table.Find(join.Member)) switch
         {
             (_, { } member) when table.Leases.Entries[member.Lease].IsRevoked =>
-                "An operator has revoked its lease, or a backup was restored: it joins again when that lease has expired",
+                "An operator has revoked this member's lease, or a backup was restored: it joins again when that lease has expired",
             ({ Members.Count: var count }, null) when count >= maxMembers =>
                 $"The group '{name}' has its maximum of {maxMembers} members: join it once in each process",
             (null, _) when MakeRoom(table, name).Groups.Count >= maxGroups =>

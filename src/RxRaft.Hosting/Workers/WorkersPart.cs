@@ -48,7 +48,7 @@ internal static class WorkersPart
         !member.HasWork ? "no work"
         : member.Partitions != group.Partitions ? $"wants {member.Partitions} partitions"
         : member.Sickness is { IsResting: true } ? "sick"
-        : member is { Share: 0, WaitsUntil.Ticks: > 0 } ? "waits"
+        : member is { Share: 0, WaitsUntil.Ticks: > 0 } ? "waiting"
         : "ready";
 
     private static IEnumerable<string[]> DescribeOwners(WorkerTable table, string name, DateTimeOffset now) =>

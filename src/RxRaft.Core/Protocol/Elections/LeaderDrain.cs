@@ -25,5 +25,5 @@ internal static class LeaderDrain
 
     /// <summary>Whether there is work to wait for. A leader that cannot serve could not finish it.</summary>
     public static bool IsNeeded(NodeState state, Leader leader) =>
-        leader.Requests.DrainTimeout > TimeSpan.Zero && !LeaderFitness.CannotServe(state);
+        leader.Requests.DrainTimeout > TimeSpan.Zero && !LeaderFitness.BlocksCommands(state);
 }

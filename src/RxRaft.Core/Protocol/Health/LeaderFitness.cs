@@ -33,7 +33,7 @@ internal static class LeaderFitness
         : Impairment.None;
 
     /// <summary>Whether the node could complete no command as the leader, or may stop doing so at any moment.</summary>
-    public static bool CannotServe(NodeState state) =>
+    public static bool BlocksCommands(NodeState state) =>
         GetImpairment(state) is not (Impairment.None or Impairment.FailingWork or Impairment.SaturatedStateMachine);
 
     /// <summary>See <see cref="ApplyProgress.HasFailedWork"/>.</summary>
@@ -70,7 +70,7 @@ internal static class LeaderFitness
     /// <summary>Whether a follower that loses its leader lets the others campaign first.</summary>
     /// <remarks>It must still campaign after them, because it may have the longest log. If it wins, it hands over.</remarks>
     public static bool YieldsInElections(NodeState state) =>
-        CannotServe(state) && !Availability.IsAvailable(state, state.Self)
+        BlocksCommands(state) && !Availability.IsAvailable(state, state.Self)
         && state.GetOtherVoters().Exists(voter => !state.Preference.LastLeader.Is(voter) && Availability.IsAvailable(state, voter));
 
     private static bool MayTakeOver(NodeState state, Leader leader, NodeId follower) =>

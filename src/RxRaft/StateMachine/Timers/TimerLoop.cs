@@ -14,11 +14,11 @@ internal readonly record struct TimerLoop(int Batches, MonotonicTime FirstSeen, 
     public const int MinLength = 16;
 
     /// <summary>A loop that ends within these batches runs at full speed.</summary>
-    private const int FreeBatches = 4;
+    private const int UnthrottledBatches = 4;
 
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
 
-    public bool IsThrottled => Batches >= FreeBatches;
+    public bool IsThrottled => Batches >= UnthrottledBatches;
 
     /// <summary>How late a timer must be before it fires.</summary>
     public TimeSpan Delay => IsThrottled ? Period + Backdating : TimeSpan.Zero;
@@ -28,7 +28,7 @@ internal readonly record struct TimerLoop(int Batches, MonotonicTime FirstSeen, 
     /// <summary>Records one more batch with a looping command.</summary>
     public TimerLoop Observe(string command, TimeSpan backdating, MonotonicTime now) => Batches == 0
         ? new(Batches: 1, now, now, command, backdating)
-        : this with { Batches = Math.Min(Batches + 1, FreeBatches), LastSeen = now, Backdating = backdating };
+        : this with { Batches = Math.Min(Batches + 1, UnthrottledBatches), LastSeen = now, Backdating = backdating };
 
     /// <summary>Forgets a loop that has ended while other timers keep its clock busy.</summary>
     public TimerLoop Expire(MonotonicTime now) => now - LastSeen > TimerLateness.Limit ? default : this;

@@ -152,7 +152,7 @@ internal sealed class TimerRunner<TState, TCommand, TResult>(
         : null;
 
     private static string DescribeLoop(string command) =>
-        $"A timer never ends: its command {command} sets a timer that is due at once, again and again. So all timers on its clock fire "
+        $"A timer is in a loop: its command {command} sets a timer that is due at once, again and again. So all timers on its clock fire "
         + "1 s late. Correct Apply so that it sets a later time, or remove that item with another command";
 
     private string DescribeLateness(bool waitsForClocks) =>
