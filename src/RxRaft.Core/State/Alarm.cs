@@ -128,8 +128,8 @@ public enum AlarmKind
 
     /// <summary>Leader work has kept failing for 10 s, or still runs 10 s after its cancellation.</summary>
     /// <remarks>
-    /// Remove the cause that the log names. The leader hands over by itself, so an alarm that stays means that the work has failed at the
-    /// other voters too. It ends when a run has lasted 10 s longer than the last one that failed. Work that hangs needs a restart.
+    /// Remove the cause that the log names. A leader hands over by itself, if another voter can try the work. The alarm ends when a run
+    /// has lasted 10 s longer than the last one that failed. Work that ignores its token needs a restart.
     /// </remarks>
     LeaderWorkStuck = 26,
 

@@ -12,6 +12,9 @@ internal sealed record Supervisor : IReducer<Supervisor, SupervisorInput, Superv
     /// <summary>Work is <see cref="WorkHealth.Failing"/> or <see cref="WorkHealth.Stuck"/> after this time.</summary>
     public static readonly TimeSpan UnhealthyAfter = TimeSpan.FromSeconds(10);
 
+    /// <summary>Two errors within minutes are common in healthy work, and must not move it.</summary>
+    private const int MinFailures = 3;
+
     private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(1), MaxPause = TimeSpan.FromSeconds(10);
 
     /// <summary>Above the usual timeouts, such as the 100 s of <c>HttpClient</c>. A failure after a longer run is a new one.</summary>
@@ -104,12 +107,12 @@ internal sealed record Supervisor : IReducer<Supervisor, SupervisorInput, Superv
     {
         var isLongRun = runLength >= LongRun;
         var streak = Failures.Case is FailureStreak earlier && !isLongRun
-            ? new FailureStreak(earlier.Since, Durations.Min(2 * earlier.Pause, MaxPause), error)
-            : new FailureStreak(now, FirstPause, error);
+            ? new FailureStreak(earlier.Since, earlier.Count + 1, Durations.Min(2 * earlier.Pause, MaxPause), error)
+            : new FailureStreak(now, Count: 1, FirstPause, error);
         return this with
         {
             Phase = new WorkPhase.Pausing(now + streak.Pause),
-            Health = now - streak.Since >= UnhealthyAfter ? WorkHealth.Failing : WorkHealth.Unproven,
+            Health = streak.Count >= MinFailures && now - streak.Since >= UnhealthyAfter ? WorkHealth.Failing : WorkHealth.Unproven,
             Failures = streak,
 
             // Work that fails after a timeout seems healthy until then, so the next run must last longer than this one.
@@ -120,9 +123,10 @@ internal sealed record Supervisor : IReducer<Supervisor, SupervisorInput, Superv
 
 /// <summary>Failures that follow each other without a long run between them.</summary>
 /// <param name="Since">The time of the first one.</param>
+/// <param name="Count">Their number.</param>
 /// <param name="Pause">The pause after the latest one.</param>
 /// <param name="Error">The type of the latest exception. Its message could quote data, and health checks show this text.</param>
-internal sealed record FailureStreak(MonotonicTime Since, TimeSpan Pause, string Error);
+internal sealed record FailureStreak(MonotonicTime Since, int Count, TimeSpan Pause, string Error);
 
 /// <summary>Whether work gets done, from the best to the worst. The numbers are stored.</summary>
 internal enum WorkHealth

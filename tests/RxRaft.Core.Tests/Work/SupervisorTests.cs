@@ -44,13 +44,21 @@ public sealed class SupervisorTests
     }
 
     [Fact]
+    public void Two_isolated_errors_do_not_make_work_failing()
+    {
+        FailAt(5_000, 65_000);
+
+        Assert.Equal(WorkHealth.Unproven, Health);
+    }
+
+    [Fact]
     public void Work_that_fails_after_timeouts_must_outlast_them_to_count_as_working()
     {
-        FailAt(30_000, 61_000);
+        FailAt(30_000, 61_000, 93_000);
 
-        run.WaitUntil(102_999);
+        run.WaitUntil(136_999);
         Assert.Equal(WorkHealth.Failing, Health);
-        run.WaitUntil(103_000);
+        run.WaitUntil(137_000);
         Assert.Equal(WorkHealth.Working, Health);
     }
 
