@@ -250,7 +250,7 @@ public static class RaftEndpointRouteBuilderExtensions
         restricted.MapGet("state", data.GetState).WithName("GetRaftState")
             .WithSummary("Downloads the current state of the state machine, or of a part, in the format of its serializer.")
             .Produces<System.IO.Stream>(contentType: "application/octet-stream").ProducesProblem(409);
-        restricted.MapPost("revoke", data.RevokeLease).Accepts<RevokeRequest>("application/json", "*/*")
+        restricted.MapPut("revocation", data.RevokeLease).Accepts<RevokeRequest>("application/json", "*/*")
             .Describe("RevokeRaftLease", "Ends the lease of a lock or of a worker.", 400, 409, 504);
         restricted.MapGet("settings", data.GetSettings).WithName("GetRaftSettings")
             .WithSummary("Reads all settings.").Produces<Dictionary<string, string>>().ProducesProblem(409);

@@ -20,7 +20,7 @@ internal sealed record TransferLeadershipRequest(ulong? Id = null);
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record ChangeSettingsRequest(Dictionary<string, string?>? Set = null, Dictionary<string, string?>? If = null);
 
-/// <summary>The body of <c>POST /raft/revoke</c>.</summary>
+/// <summary>The body of <c>PUT /raft/revocation</c>.</summary>
 /// <param name="Part">Such as <c>locks</c> or <c>workers</c>.</param>
 /// <param name="Lease">Its id, as the tables of the part show it.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]

@@ -118,6 +118,18 @@ public sealed class EndpointTests(SingleReplica fixture) : IClassFixture<SingleR
         Assert.Contains("'typo'", Assert.Throws<InvalidOperationException>(() => app.MapRaft(new() { OperatorPolicy = "typo" })).Message);
     }
 
+    /// <remarks>A form on another site can send a POST with the cookies of an operator, but no other method that changes data.</remarks>
+    [Fact]
+    public async Task No_endpoint_takes_a_POST()
+    {
+        var paths = (await http.GetFromJsonAsync<JsonNode>($"{url}/openapi/v1.json"))!["paths"]!.AsObject();
+
+        var own = paths.Where(path => path.Key.StartsWith("/raft/", StringComparison.Ordinal)).ToList();
+
+        Assert.NotEmpty(own);
+        Assert.DoesNotContain(own, path => path.Value!["post"] is not null);
+    }
+
     [Fact]
     public async Task OpenAPI_describes_every_endpoint_and_the_real_status()
     {

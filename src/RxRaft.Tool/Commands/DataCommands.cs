@@ -33,7 +33,7 @@ internal static class DataCommands
             {
                 using var client = input.Connect();
                 var request = new { Part = input.GetValue(part), Lease = input.GetValue(lease) };
-                await client.ChangeAsync(HttpMethod.Post, "revoke", request, cancellationToken);
+                await client.ChangeAsync(HttpMethod.Put, "revocation", request, cancellationToken);
                 output.Print(request, $"Revoked {request.Lease}. The next holder starts when the old one has released it, or it expires.");
                 return ExitCode.Success;
             });
