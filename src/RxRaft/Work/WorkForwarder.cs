@@ -33,11 +33,14 @@ internal sealed class WorkForwarder<T>(string name, IObserver<T> observer, Obser
         var (subscribed, ended) = (new TaskCompletionSource<IDisposable>(), new TaskCompletionSource<Exception?>());
         runEnded = ended;
         leaseLost.Register(() => observers.Run(() => ended.TrySetResult(null)));
-        var run = UnsubscribeAtEnd(subscribed.Task, ended.Task);
+        var runGate = new Lock();       // held while the observer has a value of this run. Other runs must not wait for that
+        var run = UnsubscribeAtEnd(subscribed.Task, ended.Task, runGate);
 
         // Within Rx's trampoline, endless work such as Repeat() returns its subscription before it starts, and so can be stopped.
-        Scheduler.CurrentThread.Schedule(() => subscribed.SetResult(Subscribe(work, isHeld, ended, leaseLost)));
+        Scheduler.CurrentThread.Schedule(() => subscribed.SetResult(Subscribe(work, OnValue, ended)));
         return run;
+
+        void OnValue(T value) => Forward(value, runGate, isHeld, leaseLost);
     }
 
     /// <summary>Ends the observer with the error, or with a completion if it is null.</summary>
@@ -53,7 +56,7 @@ internal sealed class WorkForwarder<T>(string name, IObserver<T> observer, Obser
         runEnded?.TrySetResult(null);
     }
 
-    private async Task UnsubscribeAtEnd(Task<IDisposable> subscribed, Task<Exception?> ended)
+    private async Task UnsubscribeAtEnd(Task<IDisposable> subscribed, Task<Exception?> ended, Lock runGate)
     {
         var failure = await ended.ContinueInline();
         var subscription = await subscribed.ContinueInline();
@@ -63,39 +66,37 @@ internal sealed class WorkForwarder<T>(string name, IObserver<T> observer, Obser
         }
         finally
         {
-            await WaitForObserver().ContinueInline();
+            await WaitForObserver(runGate).ContinueInline();
         }
 
         if (failure is not null) ExceptionDispatchInfo.Throw(failure);
     }
 
     /// <remarks>It waits on another thread, because this one may be within the observer, which has just unsubscribed.</remarks>
-    private Task WaitForObserver()
+    private Task WaitForObserver(Lock runGate)
     {
-        if (!gate.IsHeldByCurrentThread && gate.TryEnter())
+        if (!runGate.IsHeldByCurrentThread && runGate.TryEnter())
         {
-            gate.Exit();
+            runGate.Exit();
             return Task.CompletedTask;
         }
 
         var hasReturned = new TaskCompletionSource();
         observers.Run(() =>
         {
-            gate.EnterScope().Dispose();
+            runGate.EnterScope().Dispose();
             hasReturned.SetResult();
         });
         return hasReturned.Task;
     }
 
-    private IDisposable Subscribe(
-        Func<IObservable<T>> work, Func<bool> isHeld, TaskCompletionSource<Exception?> ended, CancellationToken leaseLost)
+    private IDisposable Subscribe(Func<IObservable<T>> work, Action<T> onValue, TaskCompletionSource<Exception?> ended)
     {
         try
         {
             var values = work() ?? throw new InvalidOperationException(
                 $"The work of {name} returned null: return Observable.Empty if there is nothing to do");
-            return values.Subscribe(
-                value => Forward(value, isHeld, leaseLost), error => ended.TrySetResult(error), () => ended.TrySetResult(null));
+            return values.Subscribe(onValue, error => ended.TrySetResult(error), () => ended.TrySetResult(null));
         }
         catch (Exception failure)
         {
@@ -104,10 +105,12 @@ internal sealed class WorkForwarder<T>(string name, IObserver<T> observer, Obser
         }
     }
 
-    private void Forward(T value, Func<bool> isHeld, CancellationToken leaseLost)
+    private void Forward(T value, Lock runGate, Func<bool> isHeld, CancellationToken leaseLost)
     {
         lock (gate)
         {
+            using var delivery = runGate.EnterScope();
+
             // After the lock, because the value may have waited there for the observer.
             if (!isHeld() || leaseLost.IsCancellationRequested || isClosed) return;
 

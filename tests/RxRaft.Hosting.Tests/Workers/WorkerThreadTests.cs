@@ -1,5 +1,6 @@
 using System.IO;
 using System.Reactive.Linq;
+using System.Reactive.Subjects;
 using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
@@ -35,6 +36,36 @@ public sealed class WorkerThreadTests : IDisposable
 
         await work.WaitAsync(MaxWait);
         Assert.Equal(0 + 1 + 2 + 3, await Join(node).WhileOwner(owned => Observable.Return(owned.Number)).Take(4).Sum().Timeout(MaxWait));
+    }
+
+    [Fact]
+    public async Task Observer_that_hangs_on_one_partition_does_not_keep_the_others_from_moving()
+    {
+        using var node = await StartAsync(services => services.AddRaft(ConfigureNode));
+        using var client = await StartAsync(services => services.AddRaftClient(ConfigureClient));
+        using CountdownEvent starting = new(4), hanging = new(1), released = new(1);
+        using var values = new Subject<int>();
+        using var work = Join(client).WhileOwner(Own).Subscribe(_ =>
+        {
+            hanging.Signal();
+            released.Wait();
+        });
+        Assert.True(starting.Wait(MaxWait));
+        var sending = Task.Run(() => values.OnNext(0));
+        Assert.True(hanging.Wait(MaxWait));
+
+        var moved = await Join(node).WhileOwner(owned => Observable.Return(owned.Number)).Take(2).Sum().Timeout(MaxWait);
+
+        released.Signal();
+        await sending;
+        Assert.Equal(2 + 3, moved);
+
+        IObservable<int> Own(OwnedPartition owned) => Observable.Create<int>(observer =>
+        {
+            var subscription = values.Where(value => value == owned.Number).Subscribe(observer);
+            if (!starting.IsSet) starting.Signal();
+            return subscription;
+        });
     }
 
     [Fact]
