@@ -21,6 +21,9 @@ internal sealed class SharedFeed<TState, TCommand, TResult>(RemoteFeed<TState, T
     /// <summary>The subscription outlasts its last reader by this time: a browser closes one page before it opens the next.</summary>
     private static readonly TimeSpan IdleTime = TimeSpan.FromMinutes(1);
 
+    /// <summary>A browser can name any position, and must not cause a download with each request.</summary>
+    private static readonly TimeSpan MinDownloadPause = TimeSpan.FromSeconds(1);
+
     private readonly Lock gate = new();
     private readonly FeedSignal changed = new(sender.Network.Workers);
     private readonly SerialDisposable subscription = new(), idleTimer = new();
@@ -164,7 +167,9 @@ internal sealed class SharedFeed<TState, TCommand, TResult>(RemoteFeed<TState, T
     private Download StartDownload()
     {
         var started = download = new();
-        started.Subscription.Disposable = feed.Observe(filter: null, after: null, allowReset: true)
+        var items = feed.Observe(filter: null, after: null, allowReset: true);
+        var pause = kept is null ? TimeSpan.Zero : kept.ArrivedAt + MinDownloadPause - Now;
+        started.Subscription.Disposable = (pause > TimeSpan.Zero ? items.DelaySubscription(pause, sender.Pool.Loop) : items)
             .OfType<FeedItem<TState, TCommand, TResult>.Reset>()
             .FirstOrDefaultAsync()
             .Subscribe(reset => OnDownloadEnded(started, reset, failure: null), failure => OnDownloadEnded(started, reset: null, failure));

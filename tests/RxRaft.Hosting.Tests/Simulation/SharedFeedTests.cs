@@ -49,6 +49,22 @@ public sealed class SharedFeedTests : IDisposable
     }
 
     [Fact]
+    public void Pages_from_another_history_cause_one_download_a_second()
+    {
+        Start();
+        AssertCurrent(Open());
+        var foreign = new FeedPosition(Leader.Feed.History + 1, Leader.Feed.Window.Latest.Entry);
+
+        for (var i = 0; i < 30; i++)
+        {
+            Open(foreign);
+            Advance(0.1);
+        }
+
+        Assert.InRange(machine.Downloads, 2, 5);
+    }
+
+    [Fact]
     public void Next_page_shares_the_state_of_one_that_has_just_left()
     {
         Start();
