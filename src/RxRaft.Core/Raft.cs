@@ -124,7 +124,7 @@ public static class Raft
         Input.ProbeStorage => SlowStorage.OnProbeStorage(state),
         Input.WallClockChanged(var start) => WallClocks.OnWallClockChanged(state, start),
         Input.TimersDue due => TimerEntries.OnTimersDue(state, due),
-        Input.AlarmChanged(var kind, var message) => state.SetAlarm(kind, message),
+        Input.AlarmChanged(var kind, var message) => LeaderFitness.OnAlarmChanged(state, kind, message),
         Input.ObserverFailed(var observable, var exception) => state.WithReason(new Reason.ObserverFailed(observable, exception)),
         Input.DamageChanged(var damage) => SnapshotRepair.OnDamageChanged(state, damage),
         Input.DiskSpaceChanged(var space) => SpaceShortage.OnDiskSpaceChanged(state, space),

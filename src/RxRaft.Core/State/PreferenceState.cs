@@ -20,4 +20,7 @@ public sealed record PreferenceState(Option<NodeId> LastLeader, MonotonicTime Le
 
     /// <summary>Until then, this node reports <see cref="ApplyProgress.HasFailedWork"/>.</summary>
     public MonotonicTime FailedWorkUntil { get; init; }
+
+    /// <summary>When the alarm <see cref="AlarmKind.LeaderWorkStuck"/> was last raised.</summary>
+    public MonotonicTime WorkAlarmSince { get; init; }
 }

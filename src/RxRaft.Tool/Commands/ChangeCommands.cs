@@ -63,6 +63,8 @@ internal static class ChangeCommands
                 var body = input.GetValue(node) is { } target ? new { Id = ParseId(target).Value } : null;
                 var change = client.ChangeAsync(HttpMethod.Put, "leader", body, cancellationToken);
                 var status = await ShowWaitAsync(change, "Transferring", output);
+                if (body is not null && status.Leader is { } leader && leader != body.Id)
+                    output.Warn($"S{body.Id} has not kept the leadership. A node that cannot serve hands over: see rxraft status");
                 output.Print(status, $"{StatusText.DescribeLeader(status)}.");
             });
     }

@@ -59,6 +59,21 @@ public sealed class SickLeaderTests : IDisposable
     }
 
     [Fact]
+    public void Outage_that_has_ended_does_not_keep_the_work_at_a_leader_that_falls_sick_later()
+    {
+        Start();
+        sick.UnionWith(cluster.Nodes);
+        Advance(60);
+        sick.Clear();
+        Advance(130);
+
+        sick.Add(cluster.Leader.Single());
+        Advance(17);
+
+        Assert.Equal(cluster.Leader.Single(), working);
+    }
+
+    [Fact]
     public void Priority_does_not_bring_the_work_back_to_the_sick_voter()
     {
         var preferred = Start(node => node.Value == 1 ? 2 : 1);

@@ -51,6 +51,7 @@ internal static class LeaderPreference
         {
             IsChosen = preference.IsChosen && leader == state.Self,
             FailedWorkUntil = preference.FailedWorkUntil,
+            WorkAlarmSince = preference.WorkAlarmSince,
         };
         return (state with { Preference = updated }).ClearAlarm(AlarmKind.NoLeaderWork);
     }

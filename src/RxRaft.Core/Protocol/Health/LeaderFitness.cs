@@ -21,6 +21,17 @@ internal static class LeaderFitness
     /// <summary>How long a node whose work has failed is not chosen again. Otherwise a shared fault would keep moving the leader.</summary>
     private static readonly TimeSpan FailedWorkMemory = TimeSpan.FromMinutes(10);
 
+    /// <summary>Work that fails at each start has its alarm much earlier than this after an election.</summary>
+    private static readonly TimeSpan MinHealthyLeadership = TimeSpan.FromMinutes(1);
+
+    /// <summary>Raises or ends an alarm of the runtime, and records when that for leader work begins.</summary>
+    public static Transition OnAlarmChanged(NodeState state, AlarmKind kind, Option<string> message)
+    {
+        var begins = kind == AlarmKind.LeaderWorkStuck && !state.HasAlarm(kind);
+        var recorded = begins ? state with { Preference = state.Preference with { WorkAlarmSince = state.Now } } : state;
+        return recorded.SetAlarm(kind, message);
+    }
+
     /// <summary>Returns the worst impairment of the node itself.</summary>
     public static Impairment GetImpairment(NodeState state) =>
         state.HasAlarm(AlarmKind.ApplyStopped) ? Impairment.ApplyStopped
@@ -73,6 +84,11 @@ internal static class LeaderFitness
         BlocksCommands(state) && !Availability.IsAvailable(state, state.Self)
         && state.GetOtherVoters().Exists(voter => !state.Preference.LastLeader.Is(voter) && Availability.IsAvailable(state, voter));
 
+    /// <summary>Whether the work has run here after it had failed at the others. Their failures then belong to an earlier outage.</summary>
+    /// <remarks>A node that has recently handed over does not ask that, or slow failures would move the leadership for ever.</remarks>
+    private static bool HasNewFailure(NodeState state) => state.Now >= state.Preference.FailedWorkUntil
+        && state.Preference.WorkAlarmSince - state.Preference.LeaderSince >= MinHealthyLeadership;
+
     private static bool MayTakeOver(NodeState state, Leader leader, NodeId follower) =>
         state.Configuration.IsVoter(follower) && !LeadershipTransfer.HasTriedRecently(state, leader, follower)
         && !leader.FollowersShortOfSpace.ContainsKey(follower) && leader.Followers[follower].Applied.Load != StateMachineLoad.Blocked;
@@ -82,8 +98,8 @@ internal static class LeaderFitness
         var isAhead = follower.LastApplied > state.LastApplied;
 
         // A leader that still completes commands does not hand over to a voter that would soon hand back.
-        var wouldStay = LeaderPreference.GetPriority(state, node) > 0 && !follower.HasFailedWork
-            && !SlowStorage.IsFarSlower(state, leader, node);
+        var wouldWork = !follower.HasFailedWork || (impairment == Impairment.FailingWork && HasNewFailure(state));
+        var wouldStay = wouldWork && LeaderPreference.GetPriority(state, node) > 0 && !SlowStorage.IsFarSlower(state, leader, node);
         return impairment switch
         {
             Impairment.None => false,
