@@ -20,7 +20,10 @@ internal sealed record Supervisor : IReducer<Supervisor, SupervisorInput, Superv
     /// <summary>Above the usual timeouts, such as the 100 s of <c>HttpClient</c>. A failure after a longer run is a new one.</summary>
     private static readonly TimeSpan LongRun = TimeSpan.FromMinutes(2);
 
-    public static TimeSpan MaxProbation => LongRun + UnhealthyAfter;
+    /// <summary>Up to this length, runs that fail equally late show a timeout, such as the 130 s for a TCP connect on Linux.</summary>
+    private static readonly TimeSpan MaxTimeout = TimeSpan.FromMinutes(5);
+
+    public static TimeSpan MaxProbation => MaxTimeout + UnhealthyAfter;
 
     public WorkPhase Phase { get; private init; } = new WorkPhase.Idle();
 
@@ -105,10 +108,12 @@ internal sealed record Supervisor : IReducer<Supervisor, SupervisorInput, Superv
 
     private Supervisor Pause(string error, TimeSpan runLength, MonotonicTime now)
     {
-        var isLongRun = runLength >= LongRun;
-        var streak = Failures.Case is FailureStreak earlier && !isLongRun
-            ? new FailureStreak(earlier.Since, earlier.Count + 1, Durations.Min(2 * earlier.Pause, MaxPause), error)
-            : new FailureStreak(now, Count: 1, FirstPause, error);
+        var earlier = Failures.Case as FailureStreak;
+        var isTimeout = runLength < MaxTimeout && (runLength - earlier?.RunLength)?.Duration() < UnhealthyAfter;
+        var isLongRun = runLength >= LongRun && !isTimeout;
+        var streak = earlier is null || isLongRun
+            ? new FailureStreak(now, Count: 1, FirstPause, runLength, error)
+            : new FailureStreak(earlier.Since, earlier.Count + 1, Durations.Min(2 * earlier.Pause, MaxPause), runLength, error);
         return this with
         {
             Phase = new WorkPhase.Pausing(now + streak.Pause),
@@ -125,8 +130,9 @@ internal sealed record Supervisor : IReducer<Supervisor, SupervisorInput, Superv
 /// <param name="Since">The time of the first one.</param>
 /// <param name="Count">Their number.</param>
 /// <param name="Pause">The pause after the latest one.</param>
+/// <param name="RunLength">That of the run that has failed last.</param>
 /// <param name="Error">The type of the latest exception. Its message could quote data, and health checks show this text.</param>
-internal sealed record FailureStreak(MonotonicTime Since, int Count, TimeSpan Pause, string Error);
+internal sealed record FailureStreak(MonotonicTime Since, int Count, TimeSpan Pause, TimeSpan RunLength, string Error);
 
 /// <summary>Whether work gets done, from the best to the worst. The numbers are stored.</summary>
 internal enum WorkHealth

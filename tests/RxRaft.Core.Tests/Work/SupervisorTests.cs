@@ -51,6 +51,15 @@ public sealed class SupervisorTests
         Assert.Equal(WorkHealth.Unproven, Health);
     }
 
+    [Theory]
+    [InlineData(130_000, 0, true), InlineData(130_000, 30_000, false), InlineData(3_600_000, 0, false)]
+    public void Long_runs_are_failing_if_they_end_as_a_timeout_would(int length, int growth, bool isFailing)
+    {
+        FailAt(length, 2 * length + growth + 1_000, 3 * (length + growth) + 3_000);
+
+        Assert.Equal(isFailing, Health == WorkHealth.Failing);
+    }
+
     [Fact]
     public void Work_that_fails_after_timeouts_must_outlast_them_to_count_as_working()
     {
