@@ -28,7 +28,7 @@ internal sealed class RaftHost(
     /// <summary>Exit code of the process if the node has halted.</summary>
     public const int HaltedExitCode = 1;
 
-    /// <summary>The time for the node to stop if its state machine hangs, or other services have used up the shutdown timeout.</summary>
+    /// <summary>The time for the node to stop if its state machine or its work hangs, or the shutdown timeout is used up.</summary>
     private static readonly TimeSpan MinStopTime = TimeSpan.FromSeconds(1);
 
     private readonly ILogger logger = loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory);
@@ -125,9 +125,11 @@ internal sealed class RaftHost(
     {
         await StopOnceAsync(async running =>
         {
-            var isShortWait = cancellationToken.IsCancellationRequested || running.Node.State.StateMachine.Stall.IsSome;
+            var hasOverdueWork = running.Node.Runtime.LeaderWork.LongestStoppingTime >= options.Value.LeadershipTransferTimeout;
+            var isShortWait = cancellationToken.IsCancellationRequested || hasOverdueWork || running.Node.State.StateMachine.Stall.IsSome;
             using var shortWait = isShortWait ? new CancellationTokenSource(MinStopTime, Time) : null;
             if (await running.StopAsync(shortWait?.Token ?? cancellationToken).ConfigureAwait(false)) logger.NodeStopped(running.Node.Id);
+            else if (hasOverdueWork) logger.NodeStoppedBeforeItsWork(running.Node.Id);
             else logger.NodeStopTimedOut(running.Node.Id);
         }, cancellationToken).ConfigureAwait(false);
         if (cancellationToken.IsCancellationRequested) await shutdownTimeout.CancelAsync().ConfigureAwait(false);

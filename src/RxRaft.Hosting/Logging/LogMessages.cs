@@ -76,6 +76,9 @@ internal static partial class LogMessages
     [LoggerMessage(12, LogLevel.Warning, "{Node} did not stop in time: pending requests and writes were abandoned")]
     public static partial void NodeStopTimedOut(this ILogger logger, NodeId node);
 
+    [LoggerMessage(78, LogLevel.Warning, "{Node} has stopped without waiting longer for leader work that ignores its cancellation")]
+    public static partial void NodeStoppedBeforeItsWork(this ILogger logger, NodeId node);
+
     [LoggerMessage(13, LogLevel.Information, "{Service} started: {Leadership}")]
     public static partial void LeaderServiceStarted(this ILogger logger, string service, Leadership leadership);
 
@@ -119,6 +122,12 @@ internal static partial class LogMessages
 
     [LoggerMessage(75, LogLevel.Warning, "The work on partition {Partition} of '{Group}' does not end: pass its token to every call")]
     public static partial void PartitionWorkStuck(this ILogger logger, int partition, string group);
+
+    [LoggerMessage(76, LogLevel.Warning, "The work on {Count} partitions of '{Group}' keeps failing: they move if there is another member")]
+    public static partial void PartitionsKeepFailing(this ILogger logger, int count, string group);
+
+    [LoggerMessage(77, LogLevel.Information, "In the group '{Group}', {Reason}")]
+    public static partial void ShareWithheld(this ILogger logger, string group, string reason);
 
     [LoggerMessage(17, LogLevel.Information, "{Node} records its inputs in the journal {Directory}")]
     public static partial void JournalOpened(this ILogger logger, NodeId node, string directory);

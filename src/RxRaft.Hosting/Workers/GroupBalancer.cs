@@ -23,20 +23,19 @@ internal sealed class GroupBalancer(GroupState group, LeaseTable leases, Func<Gu
     {
         ChooseAssignees();
         var shares = ComputeShares();
-        foreach (var id in group.Members.Keys) RevokeAbove(id, shares.GetValueOrDefault(id));
+        foreach (var id in assignees) EndSicknessIfProven(id, shares[id]);
+        var isTrialDue = hasHealthyAssignee && assignees.Exists(id => NeedsTrial(group.Members[id], shares[id]));
+        foreach (var id in group.Members.Keys) RevokeAbove(id, shares.GetValueOrDefault(id), isTrialDue);
         if (assignees is not [] && leases.TokenProblem.IsNone) AssignFree();
         return (group with { NextReview = FindNextReview() }, leases);
     }
 
-    /// <summary>Uses the number of partitions that most members ask for. It changes only when no work runs under the old one.</summary>
+    /// <summary>The number of partitions changes only when no work runs under the old one.</summary>
     private void ChooseAssignees()
     {
         var willing = group.Members.Where(member => member.Value.HasWork).ToList();
-        var established = willing.FindAll(member => member.Value.WaitsUntil <= Now);
-        var eligible = established is [] ? willing : established;
-        var wanted = eligible.CountBy(member => member.Value.Partitions)
-            .OrderByDescending(votes => votes.Value).ThenByDescending(votes => votes.Key == group.Partitions).ThenBy(votes => votes.Key)
-            .Select(votes => votes.Key).FirstOrDefault(group.Partitions);
+        var eligible = willing.Exists(member => member.Value.WaitsUntil <= Now) ? willing.FindAll(one => !IsWaiting(one.Value)) : willing;
+        var wanted = ChooseNumberOfPartitions(eligible.ConvertAll(member => member.Value));
         if (wanted != group.Partitions)
         {
             if (group.Members.Values.Any(member => !member.Assignments.IsEmpty)) return;
@@ -49,19 +48,40 @@ internal sealed class GroupBalancer(GroupState group, LeaseTable leases, Func<Gu
         hasHealthyAssignee = assignees.Exists(id => group.Members[id].Sickness is null);
     }
 
+    /// <summary>After a crash loop, a new member keeps what it has got when no other one could take it.</summary>
+    private bool IsWaiting(MemberState member) => member.WaitsUntil > Now && (member.IsDraining || member.Share == 0);
+
+    /// <summary>Returns the number that most members ask for. While a run hangs, no other could start, so the old one stays.</summary>
+    /// <remarks>One process in a crash loop leaves many members behind, so a vote for another number must outlast a lease.</remarks>
+    private int ChooseNumberOfPartitions(List<MemberState> members)
+    {
+        if (members.TrueForAll(member => member.Partitions == group.Partitions)) return group.Partitions;
+        if (group.Members.Values.Any(member => member.Assignments.Exists(one => one.Health == WorkHealth.Stuck))) return group.Partitions;
+
+        var voting = members.FindAll(member => member.Partitions == group.Partitions || member.VotesFrom <= Now);
+        return (voting is [] ? members : voting).CountBy(member => member.Partitions)
+            .OrderByDescending(votes => votes.Value).ThenByDescending(votes => votes.Key == group.Partitions).ThenBy(votes => votes.Key)
+            .First().Key;
+    }
+
     private void EndWaits(Guid id)
     {
         var member = group.Members[id];
-        if (member.WaitsUntil > TimeSpan.Zero && member.WaitsUntil <= Now) member = member with { WaitsUntil = TimeSpan.Zero };
-        if (member.Sickness is { } sickness && sickness.RestsUntil <= Now)
-        {
-            // A member that does a full share needs no trial.
-            var isWell = CountProven(member) >= Math.Max(1, group.Partitions / assignees.Count);
-            if (isWell || sickness.IsResting) member = member with { Sickness = isWell ? null : sickness with { RestsUntil = default } };
-        }
-
+        if (member.WaitsUntil > TimeSpan.Zero && member.WaitsUntil <= Now)
+            member = member with { WaitsUntil = default, IsDraining = false };
+        if (member.Sickness is { IsResting: true } sickness && sickness.RestsUntil <= Now)
+            member = member with { Sickness = sickness with { RestsUntil = default } };
         if (!ReferenceEquals(member, group.Members[id])) group = group.SetMember(id, member);
     }
+
+    /// <summary>A member that has rested, and does its whole share, needs no trial.</summary>
+    private void EndSicknessIfProven(Guid id, int share)
+    {
+        if (group.Members[id] is { Sickness.IsResting: false } member && CountProven(member) >= Math.Max(1, share))
+            group = group.SetMember(id, member with { Sickness = null });
+    }
+
+    private bool NeedsTrial(MemberState member, int share) => member.Sickness is not null && member.Assignments.Count(IsInShare) < share;
 
     /// <summary>Shares differ by at most one, except that sick members may have less.</summary>
     private Dictionary<Guid, int> ComputeShares()
@@ -95,13 +115,15 @@ internal sealed class GroupBalancer(GroupState group, LeaseTable leases, Func<Gu
         assignment is { IsRevoked: false, Health: not WorkHealth.Failing } && !group.Failing.ContainsKey(assignment.Number);
 
     /// <summary>Revokes what keeps failing here, and the surplus: the newest, whose caches have had the least time to fill.</summary>
-    private void RevokeAbove(Guid id, int share)
+    /// <param name="isTrialDue">Then the oldest go instead. A failed trial returns as the newest, and would be chosen again.</param>
+    private void RevokeAbove(Guid id, int share, bool isTrialDue)
     {
         var member = group.Members[id];
         if (member.Share == share && member.Assignments.IsEmpty) return;
 
         var isAssignee = assignees.BinarySearch(id) >= 0;
-        var surplus = member.Assignments.Where(IsInShare).Skip(share).ToHashSet();
+        var counted = member.Assignments.Where(IsInShare);
+        var surplus = (isTrialDue ? counted.SkipLast(share) : counted.Skip(share)).ToHashSet();
         if (member.Assignments.Exists(MustMove))
         {
             var assignments = member.Assignments.ConvertAll(one => MustMove(one) ? one with { IsRevoked = true } : one);
@@ -136,15 +158,20 @@ internal sealed class GroupBalancer(GroupState group, LeaseTable leases, Func<Gu
             Assign(id, number, trial?.Probation ?? TimeSpan.Zero, isTrial: trial is not null);
         }
 
-        foreach (var number in free[true]) Assign(ChooseNextOwner(group.Failing[number]), number, group.Failing[number].Probation, false);
+        var working = free[true].Any() ? assignees.Where(id => group.Members[id].HasWorkingPartition).ToHashSet() : [];
+        foreach (var number in free[true])
+            Assign(ChooseNextOwner(group.Failing[number], working), number, group.Failing[number].Probation, isTrial: false);
 
         bool HasRoom((int Count, Guid Id) assignee) => assignee.Count < group.Members[assignee.Id].Share;
     }
 
-    /// <summary>First the healthy member with the fewest partitions. After that each in turn, so that none is left out.</summary>
-    private Guid ChooseNextOwner(FailingPartition partition) => partition.HasMoved
-        ? assignees.FirstOrDefault(id => id > partition.LastOwner, assignees[0])
-        : assignees.MinBy(id => (id == partition.LastOwner, group.Members[id].Sickness is not null, group.Members[id].Assignments.Count));
+    /// <summary>Prefers a member at which it has not failed, then one that is known to work. No member is left out for ever.</summary>
+    /// <remarks>The first move spreads the partitions of a sick member. Later moves follow the order of the ids.</remarks>
+    private Guid ChooseNextOwner(FailingPartition partition, IReadOnlySet<Guid> working) => assignees.MinBy(id => (
+        partition.FailedAt.IndexOf(id),
+        group.Members[id].Sickness is not null,
+        !working.Contains(id),
+        partition.FailedAt is [_] ? group.Members[id].Assignments.Count : id > partition.FailedAt[^1] ? 0 : 1));
 
     private void Assign(Guid id, int number, TimeSpan probation, bool isTrial)
     {
@@ -161,6 +188,8 @@ internal sealed class GroupBalancer(GroupState group, LeaseTable leases, Func<Gu
 
     private TimeSpan FindNextReview() => group.Members.IsEmpty
         ? group.KeptUntil
-        : group.Members.Values.SelectMany(member => new[] { member.WaitsUntil, member.Sickness?.RestsUntil ?? TimeSpan.Zero })
-            .Where(time => time > Now).DefaultIfEmpty(TimeSpan.MaxValue).Min();
+        : group.Members.Values.SelectMany(GetReviewTimes).Where(time => time > Now).DefaultIfEmpty(TimeSpan.MaxValue).Min();
+
+    private TimeSpan[] GetReviewTimes(MemberState member) =>
+        [member.WaitsUntil, member.Sickness?.RestsUntil ?? default, member.Partitions == group.Partitions ? default : member.VotesFrom];
 }

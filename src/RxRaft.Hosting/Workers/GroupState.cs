@@ -1,6 +1,7 @@
 using System.Collections.Generic;
 using System.Collections.Immutable;
 using System.Linq;
+using System.Text.Json.Serialization;
 
 namespace RxRaft.Hosting;
 
@@ -14,6 +15,9 @@ internal sealed record GroupState(int Partitions, ImmutableSortedDictionary<Guid
 
     /// <summary>Longer than the five minutes that Kubernetes waits at most before a restart.</summary>
     private static readonly TimeSpan CrashMemory = TimeSpan.FromMinutes(6);
+
+    /// <summary>Limits the size of the state in an outage of a store that all partitions use.</summary>
+    private const int RememberedOwners = 8;
 
     private static readonly TimeSpan AbandonedMemory = TimeSpan.FromHours(1);
 
@@ -33,6 +37,10 @@ internal sealed record GroupState(int Partitions, ImmutableSortedDictionary<Guid
     /// <summary>When the next wait of a member ends, or the empty group is removed; the maximum for never.</summary>
     public TimeSpan NextReview { get; init; } = TimeSpan.MaxValue;
 
+    /// <summary>False if its workers have all left, and only members without partitions remain, such as routers.</summary>
+    [JsonIgnore]
+    public bool NeedsOwners => KeptUntil > TimeSpan.Zero || Members.Values.Any(member => member.Partitions > 0);
+
     public static GroupState Create(int partitions) => new(partitions, ImmutableSortedDictionary<Guid, MemberState>.Empty);
 
     public GroupState SetMember(Guid id, MemberState member) => this with { Members = Members.SetItem(id, member) };
@@ -41,7 +49,7 @@ internal sealed record GroupState(int Partitions, ImmutableSortedDictionary<Guid
     public MemberState CreateMember(WorkerCommand.Join join, TimeSpan now) =>
         new(join.Value, join.Lease, join.Partitions, StableAfter: now + MinUptime + join.Lifetime)
         {
-            WaitsUntil = CountRecentCrashes(now) >= 2 ? now + MinUptime : TimeSpan.Zero,
+            WaitsUntil = CountRecentCrashes(now) >= 2 ? now + MinUptime + join.Lifetime : TimeSpan.Zero,
         };
 
     /// <param name="hasDied">False if it has left on request.</param>
@@ -83,7 +91,7 @@ internal sealed record GroupState(int Partitions, ImmutableSortedDictionary<Guid
 
     /// <summary>Takes the shares from a node's members for a while. If the node is not removed after all, they get them back.</summary>
     public GroupState Drain(ulong node, TimeSpan now) => Members.Where(member => member.Value.Node == node)
-        .Aggregate(this, (group, member) => group.SetMember(member.Key, member.Value with { WaitsUntil = now + DrainTime }));
+        .Aggregate(this, (group, member) => group.SetMember(member.Key, member.Value.Drain(until: now + DrainTime)));
 
     /// <summary>Returns what each partition is doing, with the lease of its owner if it has one.</summary>
     public IEnumerable<(int Number, PartitionState State, LeaseId? Owner)> GetPartitions()
@@ -91,16 +99,27 @@ internal sealed record GroupState(int Partitions, ImmutableSortedDictionary<Guid
         var owners = Members.Values
             .SelectMany(member => member.Assignments, (member, assignment) => (member.Lease, Assignment: assignment))
             .ToDictionary(owner => owner.Assignment.Number);
-        return Enumerable.Range(0, Partitions).Select(number => owners.TryGetValue(number, out var owner)
+        return Enumerable.Range(0, NeedsOwners ? Partitions : 0).Select(number => owners.TryGetValue(number, out var owner)
             ? (number, GetState(owner.Assignment), owner.Lease)
             : (number, PartitionState.Unowned, (LeaseId?)null));
     }
 
+    public MemberStanding GetStanding(MemberState member) =>
+        !member.HasWork ? MemberStanding.NoWork
+        : member.Partitions != Partitions ? MemberStanding.OtherNumber
+        : member.Sickness is { IsResting: true } ? MemberStanding.Sick
+        : member is { Share: 0, WaitsUntil.Ticks: > 0 } ? MemberStanding.Waiting
+        : MemberStanding.Ready;
+
     public PartitionState GetState(Assignment assignment) =>
         assignment.Health == WorkHealth.Stuck ? PartitionState.Stuck
-        : Failing.ContainsKey(assignment.Number) ? PartitionState.Failing
+        : assignment.Health == WorkHealth.Failing || IsProbablyFailing(assignment.Number) ? PartitionState.Failing
         : assignment.IsRevoked ? PartitionState.Stopping
         : PartitionState.Working;
+
+    /// <remarks>Work that has run for long between its failures, and has failed at one member only, probably runs at the next.</remarks>
+    private bool IsProbablyFailing(int number) => Failing.GetValueOrDefault(number) is { } failing
+        && (failing.FailedAt.Count > 1 || failing.Probation < 2 * Supervisor.UnhealthyAfter);
 
     private int CountRecentCrashes(TimeSpan now) => now < LastEarlyCrash + CrashMemory ? EarlyCrashes : 0;
 
@@ -111,15 +130,18 @@ internal sealed record GroupState(int Partitions, ImmutableSortedDictionary<Guid
         return change.Health switch
         {
             WorkHealth.Failing when assignment.IsTrial => (MarkAsSick(id, probation, now), changed),
-            WorkHealth.Failing => (MarkAsFailing(assignment.Number, id, probation), changed),
+            WorkHealth.Failing => (MarkAsFailing(assignment.Number, id, probation, now), changed),
             WorkHealth.Working => (RecordSuccess(id, assignment, now), changed with { IsTrial = false, Probation = TimeSpan.Zero }),
             WorkHealth.Stuck => (this, changed),
             _ => (this, assignment),
         };
     }
 
-    private GroupState MarkAsFailing(int number, Guid owner, TimeSpan probation) =>
-        this with { Failing = Failing.SetItem(number, new(owner, HasMoved: Failing.ContainsKey(number), probation)) };
+    private GroupState MarkAsFailing(int number, Guid owner, TimeSpan probation, TimeSpan now)
+    {
+        var others = Failing.GetValueOrDefault(number)?.FailedAt.Remove(owner) ?? [];
+        return this with { Failing = Failing.SetItem(number, new([.. others.TakeLast(RememberedOwners - 1), owner], now, probation)) };
+    }
 
     /// <remarks>Only a success elsewhere shows that a member is sick. Otherwise the cause may be the partition or a store.</remarks>
     private GroupState RecordSuccess(Guid id, Assignment assignment, TimeSpan now)
@@ -127,19 +149,31 @@ internal sealed record GroupState(int Partitions, ImmutableSortedDictionary<Guid
         var failing = Failing.GetValueOrDefault(assignment.Number);
         if (failing is null && !assignment.IsTrial) return this;
 
-        var group = SetMember(id, Members[id] with { Sickness = null }) with { Failing = Failing.Remove(assignment.Number) };
-        return failing is not null && failing.LastOwner != id ? group.MarkAsSick(failing.LastOwner, failing.Probation, now) : group;
+        var recovered = Members[id] with { Sickness = null, LastRecovery = now };
+        var group = SetMember(id, recovered) with { Failing = Failing.Remove(assignment.Number) };
+        if (failing is null) return group;
+
+        return failing.FailedAt.Where(other => other != id && IsToBlame(other, failing))
+            .Aggregate(group, (current, other) => current.MarkAsSick(other, failing.Probation, now));
     }
+
+    /// <remarks>The cause of a failure may have ended since. So only the last one counts against a member whose other work runs.</remarks>
+    private bool IsToBlame(Guid id, FailingPartition partition) => Members.GetValueOrDefault(id) is { } member
+        && member.LastRecovery <= partition.LastFailure
+        && (id == partition.FailedAt[^1] || !member.HasWorkingPartition);
 
     private GroupState MarkAsSick(Guid id, TimeSpan probation, TimeSpan now) => Members.GetValueOrDefault(id) is { } member
         ? SetMember(id, member with { Sickness = Sickness.Continue(member.Sickness, probation, now) })
         : this;
 }
 
-/// <param name="LastOwner">The member at which it has failed last.</param>
-/// <param name="HasMoved">Whether it has failed at another one before.</param>
+/// <param name="FailedAt">The latest members at which it has failed, each once, oldest first. Never empty.</param>
+/// <param name="LastFailure">When the last of them has reported that.</param>
 /// <param name="Probation">How long it must run at its next owner.</param>
-internal sealed record FailingPartition(Guid LastOwner, bool HasMoved, TimeSpan Probation);
+internal sealed record FailingPartition(ImmutableList<Guid> FailedAt, TimeSpan LastFailure, TimeSpan Probation);
 
 /// <summary>What operators see of a partition, in lower case.</summary>
 internal enum PartitionState { Working, Stopping, Failing, Stuck, Unowned }
+
+/// <summary>Whether a member gets its share, or why not.</summary>
+internal enum MemberStanding { Ready, NoWork, OtherNumber, Sick, Waiting }

@@ -33,8 +33,23 @@ internal sealed record MemberState(string Value, LeaseId Lease, int Partitions, 
     /// <summary>Until then it gets partitions only if no other member can: after a crash loop, or before its node is removed.</summary>
     public TimeSpan WaitsUntil { get; init; }
 
+    /// <summary>Whether it waits because its node is being removed.</summary>
+    public bool IsDraining { get; init; }
+
+    /// <summary>When its first lease would have expired without a renewal.</summary>
+    [JsonIgnore]
+    public TimeSpan VotesFrom => StableAfter - GroupState.MinUptime;
+
+    [JsonIgnore]
+    public bool HasWorkingPartition => Assignments.Exists(assignment => assignment is { Health: WorkHealth.Working, IsRevoked: false });
+
+    /// <summary>When a partition that had failed, or a trial, has last succeeded here.</summary>
+    public TimeSpan LastRecovery { get; init; }
+
     /// <summary>Null unless work has failed here, and then run at another member.</summary>
     public Sickness? Sickness { get; init; }
+
+    public MemberState Drain(TimeSpan until) => this with { WaitsUntil = until, IsDraining = true };
 
     public (MemberState Member, LeaseTable Leases) IssueToken(LeaseTable leases, ApplyContext context)
     {

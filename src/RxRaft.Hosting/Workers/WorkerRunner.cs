@@ -18,6 +18,8 @@ internal sealed record PartitionWork(Func<OwnedPartition, Func<bool>, Cancellati
 /// <summary>Carries out what the <see cref="WorkerSchedule"/> of one member decides. Thread-safe.</summary>
 internal sealed class WorkerRunner : IDisposable
 {
+    private const string SickText = "this process gets fewer partitions, because work has failed here and runs elsewhere";
+
     /// <summary>Enough for a fail-over. Without a cluster, a longer wait would only delay the end of the process.</summary>
     private static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(3);
 
@@ -178,6 +180,7 @@ internal sealed class WorkerRunner : IDisposable
     private void Observe(int epoch, LeaseHandle held)
     {
         services.Log(logger => logger.GroupJoined(key.Group, key.Id));
+        var standing = MemberStanding.Ready;
         var subscription = new SingleAssignmentDisposable();
         observation.Disposable = subscription;
         var views = services.Observe(WorkersPart.Assignments, key, isTemporary: _ => true);
@@ -185,15 +188,28 @@ internal sealed class WorkerRunner : IDisposable
 
         void OnView(MemberView view)
         {
-            if (!held.Lost.IsCancellationRequested)
-                memberProblem = view.IsSick ? "this process gets fewer partitions, because work has failed here and runs elsewhere" : null;
+            if (!held.Lost.IsCancellationRequested) memberProblem = view.Standing == MemberStanding.Sick ? SickText : null;
+            if (view.Standing != standing && Explain(view.Standing) is { } text)
+                services.Log(logger => logger.ShareWithheld(key.Group, text));
+            standing = view.Standing;
             held.Hold(view.Token);
             runner.Step(new WorkerInput.Assigned(epoch, toSeq(view.Assignments).Strict()));
         }
     }
 
+    private string? Explain(MemberStanding standing) => standing switch
+    {
+        MemberStanding.Sick => SickText,
+        MemberStanding.OtherNumber => TextFormat.Invariant($"this process waits until most members ask for its {partitions} partitions"),
+        MemberStanding.Waiting => "this process waits, because members have died soon after their start, or its node is leaving",
+        _ => null,
+    };
+
     private async Task ReportAsync(WorkerEffect.Report report)
     {
+        if (report.Health.Filter(change => change.Health == WorkHealth.Failing).Count is > 0 and var count)
+            services.Log(logger => logger.PartitionsKeepFailing(count, key.Group));
+
         var command = new WorkerCommand.Report(key, report.Sequence, report.HasWork, new(report.Released.AsEnumerable()))
         {
             Health = new(report.Health.AsEnumerable()),

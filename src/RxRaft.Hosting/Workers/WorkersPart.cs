@@ -8,7 +8,7 @@ namespace RxRaft.Hosting;
 internal static class WorkersPart
 {
     public static readonly RaftQuery<WorkerTable, MemberKey, MemberView> Assignments =
-        new("assignments", (table, key) => MemberView.Of(table.Find(key)))
+        new("assignments", (table, key) => MemberView.Of(table, key))
         {
             GetRevision = GetRevision,
             GetSource = (table, member) => member.Group is null ? null : table.Find(member),
@@ -44,12 +44,14 @@ internal static class WorkersPart
             table.Groups.Keys.SelectMany(name => DescribeOwners(table, name, now))),
     ];
 
-    private static string DescribeState(GroupState group, MemberState member) =>
-        !member.HasWork ? "no work"
-        : member.Partitions != group.Partitions ? $"wants {member.Partitions} partitions"
-        : member.Sickness is { IsResting: true } ? "sick"
-        : member is { Share: 0, WaitsUntil.Ticks: > 0 } ? "waiting"
-        : "ready";
+    private static string DescribeState(GroupState group, MemberState member) => group.GetStanding(member) switch
+    {
+        MemberStanding.NoWork => "no work",
+        MemberStanding.OtherNumber => $"wants {member.Partitions} partitions",
+        MemberStanding.Sick => "sick",
+        MemberStanding.Waiting => "waiting",
+        _ => "ready",
+    };
 
     private static IEnumerable<string[]> DescribeOwners(WorkerTable table, string name, DateTimeOffset now) =>
         from member in table.Groups[name].Members.Values
@@ -62,10 +64,11 @@ internal static class WorkersPart
 
 /// <summary>What a member observes of itself.</summary>
 /// <param name="Token">See <see cref="MemberState.Token"/>.</param>
-internal sealed record MemberView(ImmutableList<Assignment> Assignments, long Token, bool IsSick)
+internal sealed record MemberView(ImmutableList<Assignment> Assignments, long Token, MemberStanding Standing)
 {
-    public static MemberView Of(MemberState? member) =>
-        new(member?.Assignments ?? [], member?.Token ?? 0, IsSick: member?.Sickness?.IsResting == true);
+    public static MemberView Of(WorkerTable table, MemberKey key) => table.Find(key) is { } member
+        ? new(member.Assignments, member.Token, table.Groups[key.Group].GetStanding(member))
+        : new([], Token: 0, MemberStanding.NoWork);
 }
 
 /// <summary>The partitions of one member.</summary>

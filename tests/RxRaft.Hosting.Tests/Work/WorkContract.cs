@@ -26,6 +26,18 @@ public sealed class RunWhileOwnerTests : TaskContract
 
 public sealed class LeaderServiceTests : TaskContract
 {
+    [Fact]
+    public void Service_that_ignores_its_token_does_not_use_up_the_shutdown_timeout()
+    {
+        Start(_ => new TaskCompletionSource().Task);
+        Advance(1);
+
+        Cluster.Stop(Node);
+        Advance(8);
+
+        Assert.False(Cluster.IsRunning(Node));
+    }
+
     protected override void Register(RaftBuilder raft) =>
         raft.AddLeaderService<Service>().Services.AddScoped(services => new Service(stop => WorkAsync(services, stop)));
 
@@ -125,7 +137,7 @@ public abstract class WorkContract : IDisposable
 
         Advance(9);
         Assert.Equal("", Alarms);
-        Advance(45 + 2 * secondsPerRun);
+        Advance(45 + 3 * secondsPerRun);
         Assert.Contains("keeps failing", Alarms, StringComparison.Ordinal);
         Assert.Equal((HealthStatus.Degraded, HealthStatus.Healthy), (Check("raft-ready"), Check("raft-live")));
 

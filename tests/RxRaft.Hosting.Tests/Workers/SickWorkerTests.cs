@@ -67,6 +67,73 @@ public sealed class SickWorkerTests : IDisposable
     }
 
     [Theory]
+    [InlineData("abcde", 16), InlineData("abcdefghij", 32)]
+    public void One_healthy_member_does_all_the_work_of_many_sick_ones(string members, int partitions)
+    {
+        fleet.Behave = run => run.Worker == "a" ? null : throw new IOException();
+        foreach (var name in members) fleet.Add($"{name}", partitions);
+
+        fleet.Advance(120);
+
+        Assert.InRange(fleet.CountFewestServed(seconds: 60), partitions - members.Length + 1, partitions);
+        Assert.Equal("", fleet.Alarm);
+    }
+
+    [Theory]
+    [InlineData(3), InlineData(12)]
+    public void Partition_that_fails_only_at_one_member_settles_at_another(int partitions)
+    {
+        fleet.Add("b", partitions, "jobs", "other");
+        fleet.Behave = run => run.Worker == "a" && run.Partition == partitions - 1 ? throw new IOException() : null;
+        var picky = fleet.Add("a", partitions);
+        fleet.Advance(180);
+        fleet.Starts.Clear();
+
+        fleet.Advance(120);
+
+        Assert.Equal((0, HealthStatus.Healthy), (fleet.Starts.Count, fleet.GetHealth(picky).Status));
+        Assert.Equal(2 * partitions, fleet.Running.Count);
+    }
+
+    [Fact]
+    public void Partition_that_moves_after_rare_errors_raises_no_alarm_while_it_runs()
+    {
+        fleet.Behave = run => run is { Worker: "a", Partition: 0 } ? FailLaterAsync(run.Time) : null;
+        fleet.Add("a");
+        fleet.Add("b");
+
+        Assert.False(fleet.Cluster.RunUntil(_ => fleet.Alarm != "", TimeSpan.FromSeconds(290)));
+
+        Assert.Contains(fleet.Running, run => run is { Worker: "b", Partition: 0 });
+        static async Task FailLaterAsync(TimeProvider time)
+        {
+            await Task.Delay(TimeSpan.FromSeconds(60), time);
+            throw new IOException();
+        }
+    }
+
+    [Fact]
+    public void Trial_that_fails_at_the_last_member_raises_the_alarm()
+    {
+        fleet.Behave = run => run.Worker == "a" ? throw new IOException() : null;
+        var healthy = fleet.Add("b", partitions: 2);
+        fleet.Add("a", partitions: 2);
+        fleet.Advance(30);
+        var trial = new TaskCompletionSource();
+        fleet.Behave = run => run.Worker == "a" ? trial.Task : null;
+        Assert.True(fleet.Cluster.RunUntil(_ => fleet.Shares == "a1 b1", TimeSpan.FromMinutes(1)));
+        var tried = fleet.Running.Single(run => run.Worker == "a").Partition;
+        fleet.Behave = run => run.Partition == tried ? trial.Task : null;
+        fleet.Cluster.Stop(healthy);
+        fleet.Advance(1);
+
+        fleet.Cluster.Invoke(fleet.Leader, _ => trial.SetException(new IOException()));
+        fleet.Advance(40);
+
+        Assert.Contains($"{tried} (the work keeps failing", fleet.Alarm, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData(12), InlineData(13), InlineData(14)]
     public void Partition_that_fails_everywhere_disturbs_no_other_and_raises_the_alarm(int partitions)
     {
@@ -82,7 +149,7 @@ public sealed class SickWorkerTests : IDisposable
     }
 
     [Theory]
-    [InlineData(10), InlineData(100)]
+    [InlineData(10), InlineData(20), InlineData(100)]
     public void All_work_continues_after_an_outage_of_its_store(int seconds)
     {
         var failure = new TaskCompletionSource();
@@ -95,9 +162,10 @@ public sealed class SickWorkerTests : IDisposable
         fleet.Advance(11);
         Assert.Equal(12, fleet.Running.Count);
 
-        fleet.Advance(45);
-        Assert.Equal(("a4 b4 c4", ""), (fleet.Shares, fleet.Alarm));
+        fleet.Advance(11);
         Assert.All(workers, worker => Assert.Equal(HealthStatus.Healthy, fleet.GetHealth(worker).Status));
+        fleet.Advance(34);
+        Assert.Equal(("a4 b4 c4", ""), (fleet.Shares, fleet.Alarm));
     }
 
     [Fact]
@@ -113,9 +181,35 @@ public sealed class SickWorkerTests : IDisposable
             if (round > 12) Assert.Equal("a6 b6", fleet.Shares);
         }
 
-        fleet.Advance(30);
+        fleet.Advance(40);
 
         Assert.Equal("a4 b4 c4", fleet.Shares);
+    }
+
+    [Fact]
+    public void Worker_that_has_died_before_the_end_of_its_wait_gets_no_share()
+    {
+        SimulatedClient[] workers = [.. "abc".Select(name => fleet.Add($"{name}"))];
+        for (var round = 0; round < 6; round++)
+        {
+            fleet.Kill(workers[2]);
+            fleet.Cluster.Restart(workers[2]);
+            var served = fleet.CountFewestServed(seconds: 25);
+            if (round > 3) Assert.Equal(12, served);
+        }
+    }
+
+    [Fact]
+    public void Workers_that_start_together_after_a_crash_loop_keep_their_shares_when_the_first_wait_ends()
+    {
+        foreach (var name in "xy") fleet.Kill(fleet.Add($"{name}"));
+        fleet.Advance(12);
+        foreach (var name in "abcd") fleet.Add($"{name}");
+        fleet.Starts.Clear();
+
+        fleet.Advance(60);
+
+        Assert.Equal(("a3 b3 c3 d3", 0), (fleet.Shares, fleet.Starts.Count));
     }
 
     [Fact]
@@ -149,10 +243,19 @@ public sealed class SickWorkerTests : IDisposable
         Assert.Equal(["jobs working 12"], MeasurePartitions());
     }
 
-    [Fact]
-    public void Group_whose_workers_have_all_left_raises_no_alarm()
+    [Theory]
+    [InlineData(false), InlineData(true)]
+    public void Group_whose_workers_have_all_left_raises_no_alarm(bool hasRouter)
     {
-        fleet.Cluster.Stop(fleet.Add("a"));
+        var worker = fleet.Add("a");
+        if (hasRouter)
+        {
+            var router = fleet.Add("router", groups: "other");
+            fleet.Cluster.Invoke(router, services => services.GetRequiredService<RaftWorkers>().Join("jobs"));
+            fleet.Advance(1);
+        }
+
+        fleet.Cluster.Stop(worker);
 
         fleet.Advance(60);
 

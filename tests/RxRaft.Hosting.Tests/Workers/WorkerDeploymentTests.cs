@@ -20,7 +20,7 @@ public sealed class WorkerDeploymentTests
         fleet.Add("y", partitions: 24);
         Assert.Equal("b6 c6", fleet.Shares);
         fleet.Cluster.Stop(old[1]);
-        fleet.Advance(1);
+        fleet.Advance(10);
 
         Assert.Equal("x12 y12", fleet.Shares);
         Assert.Empty(fleet.Overlaps);
@@ -35,13 +35,51 @@ public sealed class WorkerDeploymentTests
         var old = fleet.Add("a");
         fleet.Add("x", partitions: 6);
         fleet.Add("y", partitions: 6);
-        fleet.Advance(20);
+        fleet.Advance(15);
         Assert.Equal("a1", fleet.Shares);
 
         fleet.Cluster.Invoke(old, _ => slow.SetResult());
         fleet.Advance(1);
 
         Assert.Equal("x3 y3", fleet.Shares);
+    }
+
+    [Fact]
+    public void Run_that_hangs_postpones_the_new_number_and_stops_no_other_partition()
+    {
+        using var fleet = new WorkerFleet();
+        var hanging = new TaskCompletionSource();
+        fleet.Behave = run => run is { Worker: "a", Partition: 3 } ? hanging.Task : null;
+        var old = fleet.Add("a");
+        fleet.Add("x", partitions: 6);
+        fleet.Add("y", partitions: 6);
+
+        fleet.Advance(60);
+
+        Assert.Equal("a12", fleet.Shares);
+        Assert.EndsWith("not served: 3 (the work ignores its cancellation: restart a)", fleet.Alarm);
+        fleet.Cluster.Invoke(old, _ => hanging.SetResult());
+        fleet.Advance(1);
+        Assert.Equal(("x3 y3", 0), (fleet.Shares, fleet.Overlaps.Count));
+    }
+
+    [Fact]
+    public void Canary_in_a_crash_loop_does_not_change_the_number()
+    {
+        using var fleet = new WorkerFleet();
+        fleet.Add("a");
+        fleet.Add("b");
+        var canary = fleet.Add("x", partitions: 24);
+        fleet.Starts.Clear();
+
+        for (var round = 0; round < 20; round++)
+        {
+            fleet.Kill(canary);
+            fleet.Cluster.Restart(canary);
+            fleet.Advance(2);
+        }
+
+        Assert.Equal(("a6 b6", 0), (fleet.Shares, fleet.Starts.Count));
     }
 
     /// <remarks>The last nodes have no quorum when they stop, so their members are still in the group at the next start.</remarks>

@@ -98,18 +98,20 @@ internal sealed class WorkerFleet : IDisposable
     private void AddJob(IServiceCollection services, string worker, string group, int partitions) =>
         services.AddSingleton<IHostedService>(provider => new Job(stopping => provider.GetRequiredService<RaftWorkers>()
             .Join(group, partitions)
-            .RunWhileOwnerAsync((owned, stop) => WorkAsync(new(worker, group, owned.Number, partitions), provider, stop), stopping)));
+            .RunWhileOwnerAsync(
+                (owned, stop) => WorkAsync(new(worker, group, owned.Number, partitions, GetTime(provider)), stop), stopping)));
 
-    private async Task WorkAsync(Run run, IServiceProvider services, CancellationToken stop)
+    private static TimeProvider GetTime(IServiceProvider services) => services.GetRequiredService<TimeProvider>();
+
+    private async Task WorkAsync(Run run, CancellationToken stop)
     {
-        var time = services.GetRequiredService<TimeProvider>();
         var others = Running.Where(other => other.Group == run.Group);
         if (others.Any(other => other.Partition == run.Partition || other.Partitions != run.Partitions)) Overlaps.Add(run);
         Starts.Add(run);
         Running.Add(run);
         try
         {
-            await (Behave(run) ?? Task.Delay(Timeout.InfiniteTimeSpan, time, stop));
+            await (Behave(run) ?? Task.Delay(Timeout.InfiniteTimeSpan, run.Time, stop));
         }
         finally
         {
@@ -117,7 +119,7 @@ internal sealed class WorkerFleet : IDisposable
         }
     }
 
-    internal sealed record Run(string Worker, string Group, int Partition, int Partitions);
+    internal sealed record Run(string Worker, string Group, int Partition, int Partitions, TimeProvider Time);
 
     private sealed class Job(Func<CancellationToken, Task> run) : BackgroundService
     {
