@@ -1,5 +1,7 @@
 using System.Buffers;
 using System.Collections.Generic;
+using System.Collections.Immutable;
+using System.Globalization;
 using System.IO.Pipelines;
 using System.Linq;
 using System.Text.Json;
@@ -30,18 +32,40 @@ internal sealed class DataEndpoints(RaftOperations operations)
             "application/octet-stream");
     }
 
-    public async Task<IResult> GetSettings(CancellationToken aborted) =>
-        Results.Json(await operations.ReadSettingsAsync(aborted).ConfigureAwait(false), JsonSerializerOptions.Web);
+    public async Task<IResult> GetSettings(CancellationToken aborted)
+    {
+        var state = await operations.ReadSettingsAsync(aborted).ConfigureAwait(false);
+        return Results.Json(state.Values, JsonSerializerOptions.Web);
+    }
+
+    public async Task<IResult> GetSettingsHistory(CancellationToken aborted)
+    {
+        var state = await operations.ReadSettingsAsync(aborted).ConfigureAwait(false);
+        return Results.Json(SettingsPart.DescribeHistory(state), JsonSerializerOptions.Web);
+    }
 
     public async Task<IResult> ChangeSettings(HttpRequest request, CancellationToken aborted)
     {
-        var example = new ChangeSettingsRequest(new() { ["Limits:Max"] = "20" }, new() { ["Limits:Max"] = "10" });
+        var example = new ChangeSettingsRequest(new() { ["Limits:Max"] = "20" }, new() { ["Limits:Max"] = "10" }, ["Limits:Partners"]);
         var body = await RaftEndpoints.ReadBodyAsync(request, example, maxBytes: 1 << 20).ConfigureAwait(false);
-        if (body?.Set is not { Count: > 0 }) throw new BadHttpRequestException("The body changes nothing: name the keys in its member set");
+        var replaced = body?.Replace ?? [];
 
-        await operations.ChangeSettingsAsync(new([.. ToSettings(body.If)], [.. ToSettings(body.Set)]), aborted).ConfigureAwait(false);
-        return await new RaftEndpoints(operations).GetStatus(aborted).ConfigureAwait(false);
+        // Removals come first, because they take whole sections, and the members of a JSON object have no order.
+        var writes = replaced.Select(section => new Setting(section, Value: null))
+            .Concat(replaced.Select(section => new Setting(SettingsKeys.CreateReplaceMark(section), "true")))
+            .Concat(ToSettings(body?.Set))
+            .OrderBy(write => write.Value is not null)
+            .ToImmutableList();
+        if (writes.IsEmpty) throw new BadHttpRequestException("The body changes nothing: name the keys in its member set");
+
+        return await ApplyAsync(new SettingsCommand.Change([.. ToSettings(body!.If)], writes, GetAuthor(request)), aborted)
+            .ConfigureAwait(false);
     }
+
+    public Task<IResult> UndoSettings(string revision, HttpRequest request, CancellationToken aborted) =>
+        long.TryParse(revision, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+            ? ApplyAsync(new SettingsCommand.Undo(number, GetAuthor(request)), aborted)
+            : throw new BadHttpRequestException("The revision is no number: name one that the history shows");
 
     public async Task<IResult> RevokeLease(HttpRequest request, CancellationToken aborted)
     {
@@ -54,8 +78,21 @@ internal sealed class DataEndpoints(RaftOperations operations)
         return await new RaftEndpoints(operations).GetStatus(aborted).ConfigureAwait(false);
     }
 
+    /// <remarks>A policy may also accept a caller without a name, such as one with a token.</remarks>
+    private static string GetAuthor(HttpRequest request)
+    {
+        var name = request.HttpContext.User.Identity?.Name ?? "an operator";
+        return request.HttpContext.Connection.RemoteIpAddress is { } address ? $"{name} at {address}" : name;
+    }
+
     private static IEnumerable<Setting> ToSettings(Dictionary<string, string?>? values) =>
         (values ?? []).Select(pair => new Setting(pair.Key, pair.Value));
+
+    private async Task<IResult> ApplyAsync(SettingsCommand command, CancellationToken aborted)
+    {
+        await operations.ChangeSettingsAsync(command, aborted).ConfigureAwait(false);
+        return await new RaftEndpoints(operations).GetStatus(aborted).ConfigureAwait(false);
+    }
 
     /// <summary>Waits for the caller after each block, so that a large state needs no second copy in memory.</summary>
     private sealed class BlockingWriter(PipeWriter pipe, CancellationToken aborted) : IBufferWriter<byte>

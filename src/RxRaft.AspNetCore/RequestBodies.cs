@@ -15,10 +15,12 @@ internal sealed record AddMemberRequest(string? Address = null, bool IsVoter = t
 internal sealed record TransferLeadershipRequest(ulong? Id = null);
 
 /// <summary>The body of <c>PATCH /raft/settings</c>.</summary>
-/// <param name="Set">The new values by key. Null removes a key.</param>
+/// <param name="Set">The new values by key. Null removes a key, and all keys below it.</param>
 /// <param name="If">The values that these keys must have before. With null, a key must not exist.</param>
+/// <param name="Replace">The sections that are emptied first. What other sources have in them is hidden.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
-internal sealed record ChangeSettingsRequest(Dictionary<string, string?>? Set = null, Dictionary<string, string?>? If = null);
+internal sealed record ChangeSettingsRequest(
+    Dictionary<string, string?>? Set = null, Dictionary<string, string?>? If = null, string[]? Replace = null);
 
 /// <summary>The body of <c>PUT /raft/revocation</c>.</summary>
 /// <param name="Part">Such as <c>locks</c> or <c>workers</c>.</param>

@@ -246,7 +246,8 @@ public static class RaftServiceCollectionExtensions
         services.AddSingleton<HostedOutboxes>();
         services.AddSingleton<NodeFactory>();
         services.AddSingleton<RaftHost>();
-        services.AddSingleton(provider => new RaftOperations(provider.GetRequiredService<RaftHost>()));
+        services.AddSingleton(provider =>
+            new RaftOperations(provider.GetRequiredService<RaftHost>(), provider.GetService<SettingsValidator>()));
         services.AddHostedService(provider => provider.GetRequiredService<RaftHost>());
         services.AddSingleton(provider => provider.GetRequiredService<RaftHost>().Node);
         services.AddSingleton(provider => provider.GetRequiredService<RaftHost>().Resources.Transport as TcpTransport

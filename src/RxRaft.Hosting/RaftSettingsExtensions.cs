@@ -14,34 +14,47 @@ public static class RaftSettingsExtensions
     /// <param name="builder">From <c>AddRaft</c> or <c>AddRaftClient</c>. Every node must add the settings.</param>
     /// <param name="sections">The only sections, such as <c>Limits</c>, that the cluster may override here. By default all.</param>
     /// <param name="configuration">Gets the source. By default the <see cref="IConfiguration"/> of the host.</param>
+    /// <param name="startTimeout">
+    /// How long the start of the host waits for the current settings; by default without a limit. It then continues with those that any
+    /// node in reach has, which may be old, or with none.
+    /// </param>
     /// <exception cref="InvalidOperationException">The services already contain settings.</exception>
+    /// <exception cref="ArgumentOutOfRangeException">The timeout is negative, or longer than a day.</exception>
     /// <remarks>
-    /// The host starts its hosted services only when it has the current settings, so it waits for a quorum. Options are bound from whole
-    /// changes, and keep their values if a change is invalid for them. The check <c>raft-settings</c>, with the tag <c>ready</c>, is then
-    /// degraded, as it is during an outage. Listeners run outside the node, one change at a time.
+    /// Options are bound from whole changes. A change that the options of a node reject is refused. If only other processes reject one,
+    /// their options have the last valid values, and their check <c>raft-settings</c>, with the tag <c>ready</c>, is degraded, as it is
+    /// during an outage. Listeners run outside the node, one change at a time. With <c>RaftSettings:Ignore=true</c> in its local
+    /// configuration, a process takes no settings from the cluster.
     /// </remarks>
     public static TBuilder AddSettings<TBuilder>(
-        this TBuilder builder, string[]? sections = null, IConfigurationManager? configuration = null)
+        this TBuilder builder, string[]? sections = null, IConfigurationManager? configuration = null, TimeSpan? startTimeout = null)
         where TBuilder : RaftClusterBuilder
     {
         ArgumentNullException.ThrowIfNull(builder);
+        if (startTimeout < TimeSpan.Zero || startTimeout > TimeSpan.FromDays(1))
+            throw new ArgumentOutOfRangeException(nameof(startTimeout), startTimeout, "Use up to a day, or null to wait without a limit");
+
         var services = builder.Services;
         if (services.Any(service => service.ServiceType == typeof(RaftSettings)))
             throw new InvalidOperationException("AddSettings was called twice: an application has the settings of one cluster");
 
         services.AddSingleton(_ => new SettingsProvider(sections ?? []));
         services.AddTransient(typeof(IOptionsFactory<>), typeof(SettingsOptionsFactory<>));
-        services.AddSingleton(provider => new RaftSettings(GetClient(provider)));
-        services.AddSingleton(provider => CreateLoader(provider, configuration));
+        services.AddSingleton(provider => new SettingsValidator(provider, services, provider.GetRequiredService<SettingsProvider>()));
+        services.AddSingleton(provider =>
+            new RaftSettings(GetClient(provider), GetValidator(provider), provider.GetRequiredService<RaftProcess>()));
+        services.AddSingleton(provider => CreateLoader(provider, configuration, startTimeout));
         services.AddHostedService(provider => provider.GetRequiredService<SettingsLoader>());
         services.AddHealthChecks().AddCheck<SettingsLoader>("raft-settings", HealthStatus.Unhealthy, ["ready"]);
-        return builder.AddPart(SettingsStateMachine.Part);
+        return builder.AddPart(provider => SettingsPart.Create(GetValidator(provider)));
     }
+
+    private static SettingsValidator GetValidator(IServiceProvider services) => services.GetRequiredService<SettingsValidator>();
 
     private static IRaftClient<SettingsState, SettingsCommand, SettingsResult> GetClient(IServiceProvider services) =>
         services.GetRequiredService<IRaftClient<SettingsState, SettingsCommand, SettingsResult>>();
 
-    private static SettingsLoader CreateLoader(IServiceProvider services, IConfigurationManager? configuration)
+    private static SettingsLoader CreateLoader(IServiceProvider services, IConfigurationManager? configuration, TimeSpan? startTimeout)
     {
         configuration ??= services.GetService<IConfiguration>() as IConfigurationManager ?? throw new InvalidOperationException(
             "The configuration of this host takes no further source: use Host.CreateApplicationBuilder or WebApplication.CreateBuilder, "
@@ -50,6 +63,14 @@ public static class RaftSettingsExtensions
         configuration.Add(provider);
 
         var logger = services.GetRequiredService<ILoggerFactory>().CreateExceptionSafeLogger(LogMessages.HostingCategory);
-        return new(GetClient(services), provider, services.GetRequiredService<RaftProcess>(), logger);
+        return new(GetClient(services), provider, GetValidator(services), services.GetRequiredService<RaftProcess>(), logger)
+        {
+            StartTimeout = startTimeout,
+            IsSwitchedOff = ReadSwitch(configuration[SettingsKeys.IgnoreSwitch]),
+        };
     }
+
+    private static bool ReadSwitch(string? text) => !string.IsNullOrEmpty(text)
+        && (bool.TryParse(text, out var isOn) ? isOn : throw new InvalidOperationException(
+            $"{SettingsKeys.IgnoreSwitch} is '{text}': use true or false"));
 }

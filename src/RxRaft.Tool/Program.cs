@@ -31,7 +31,7 @@ internal static class Program
             ReplayCommand.Create(),
             ChangeCommands.CreateBootstrap(),
             CertsCommand.Create(),
-            DataCommands.CreateParts(), DataCommands.CreateRevoke(), DataCommands.CreateSettings(), DataCommands.CreateState(),
+            DataCommands.CreateParts(), DataCommands.CreateRevoke(), SettingsCommands.Create(), DataCommands.CreateState(),
             new Option<bool>(Output.JsonOption) { Description = "Print JSON instead of text.", Recursive = true },
             new HelpOption("--help", "-h"),
             new VersionOption(),

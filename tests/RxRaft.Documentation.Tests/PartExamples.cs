@@ -38,7 +38,12 @@ public sealed class PartExamples
             .Set("Limits:MaxPrice", "500"));    // both or neither
         // end
 
+        // example
+        await settings.ChangeAsync(new SettingsChange().SetList("Limits:Partners", "acme", "initech").By("ada"));
+        // end
+
         Assert.True(isApplied);
+        Assert.Equal("initech", (await settings.ReadAsync())["Limits:Partners:1"]);
         Assert.Equal(500, (await changed.Task.WaitAsync(TimeSpan.FromMinutes(1))).MaxPrice);
     }
 

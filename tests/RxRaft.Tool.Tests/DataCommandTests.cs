@@ -36,11 +36,34 @@ public sealed class DataCommandTests(DataCommandTests.Service service) : IClassF
     [InlineData("Bad::Key=1", "only ':' between its sections")]
     [InlineData("--iff=Mode", "neither an option nor key=value")]
     [InlineData("good=2", "given twice")]
+    [InlineData("Limits:MaxItems=1,000", "'Limits:MaxItems' would be invalid for Limits")]
     public async Task Bad_argument_changes_nothing(string argument, string error)
     {
         (await Run("settings", "set", "Good=1", argument)).Fails(ExitCode.Usage, error);
 
         (await Run("settings", "get", "Good")).Fails(ExitCode.Refused, "There is no setting");
+    }
+
+    [Fact]
+    public async Task List_is_replaced_as_a_whole()
+    {
+        (await Run("settings", "set", "Hosts:0=a", "Hosts:1=b")).Succeeds();
+
+        (await Run("settings", "set", "Hosts:0=x", "--replace", "Hosts")).Succeeds();
+
+        Assert.Equal(["Hosts:$replace=true", "Hosts:0=x"], (await Run("settings", "get", "Hosts")).Lines);
+    }
+
+    [Fact]
+    public async Task Change_is_shown_with_its_author_and_can_be_undone()
+    {
+        (await Run("settings", "set", "Speed=slow")).Succeeds();
+        (await Run("settings", "set", "Speed=fast")).Succeeds();
+
+        Assert.Matches(@"^\d+ +20\S+ \S+Z +an operator at 127.0.0.1 +Speed +slow +fast", (await Run("settings", "history")).Lines[1]);
+        (await Run("settings", "undo")).Succeeds("Speed: fast -> slow");
+        Assert.Equal(["slow"], (await Run("settings", "get", "Speed")).Lines);
+        (await Run("settings", "undo", "9999")).Fails(ExitCode.Refused, "The history has no revision 9999");
     }
 
     [Fact]
@@ -90,6 +113,7 @@ public sealed class DataCommandTests(DataCommandTests.Service service) : IClassF
     [InlineData("state")]
     [InlineData("parts")]
     [InlineData("settings get")]
+    [InlineData("settings history")]
     [InlineData("settings set Key=1")]
     public async Task Data_needs_the_authorization_of_an_operator(string command) =>
         (await ToolRun.Run([.. command.Split(' '), "--url", service.Url])).Fails(ExitCode.NotAllowed, "operators");
@@ -141,10 +165,16 @@ public sealed class DataCommandTests(DataCommandTests.Service service) : IClassF
         var builder = WebApplication.CreateEmptyBuilder(new() { Args = [.. settings.Select(setting => $"--Raft:{setting}")] });
         builder.WebHost.UseKestrelCore().UseUrls($"http://{FreePorts.GetEndPoint()}");
         builder.Services.AddRouting().AddRaft(builder.Configuration.GetSection("Raft"), new Text()).AddSettings().AddWorkers();
+        builder.Services.AddOptions<Limits>().BindConfiguration("Limits");
         return builder;
     }
 
     private Task<ToolRun> Run(params string[] args) => ToolRun.Run([.. args, "--url", service.Url, "--token-file", service.TokenFile]);
+
+    private sealed class Limits
+    {
+        public int MaxItems { get; set; }
+    }
 
     /// <summary>One node with a text as its state, and with settings.</summary>
     public sealed class Service : IAsyncLifetime

@@ -22,8 +22,6 @@ public sealed record LeaseTable
     /// <summary>Keeps the commands for leases small.</summary>
     internal const int LeasesPerCommand = 1_000;
 
-    private const int MaxProcessLength = 200;
-
     /// <summary>A check for expiry reads all leases. The pause limits that work.</summary>
     private static readonly TimeSpan CheckPausePerLease = TimeSpan.FromMicroseconds(2);
 
@@ -84,7 +82,7 @@ public sealed record LeaseTable
     /// <exception cref="ArgumentException">The lease exists, or the lifetime is invalid.</exception>
     public LeaseTable Grant(LeaseId id, TimeSpan lifetime, string process, ApplyContext context) =>
         IsValidLifetime(lifetime) && !Contains(id)
-            ? Set(id, new(lifetime, context.ElapsedTime + lifetime, CleanProcess(process), context.WallClock))
+            ? Set(id, new(lifetime, context.ElapsedTime + lifetime, ForeignNames.Clean(process), context.WallClock))
             : throw new ArgumentException($"The lease {id} cannot be granted: use a new id, and a lifetime from 1 s to 1 h");
 
     /// <summary>Gives the next fencing token to a lease. It is the <see cref="LastToken"/> of the result.</summary>
@@ -141,12 +139,6 @@ public sealed record LeaseTable
         var age = TimeSpan.FromSeconds(Math.Max(0, (long)(now - since).TotalSeconds));
         return [Entries[id].Process, TextFormat.Invariant($"{age}"), Entries[id].IsRevoked ? $"{id} (revoked)" : $"{id}"];
     }
-
-    /// <summary>The name comes from another process, and goes to terminals. Half a surrogate pair would not survive a snapshot.</summary>
-    private static string CleanProcess(string? process) =>
-        process is { Length: <= MaxProcessLength } && !process.AsSpan().ContainsAnyExceptInRange(' ', '~')
-            ? process
-            : string.Concat((process ?? "").Take(MaxProcessLength).Select(one => char.IsControl(one) || char.IsSurrogate(one) ? '?' : one));
 
     private LeaseTable Set(LeaseId id, LeaseEntry entry) =>
         this with { Entries = Entries.SetItem(id, entry), NextCheck = entry.Deadline < NextCheck ? entry.Deadline : NextCheck };

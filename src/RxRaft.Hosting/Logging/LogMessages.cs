@@ -138,11 +138,17 @@ internal static partial class LogMessages
     [LoggerMessage(80, LogLevel.Warning, "The host does not start before it has the settings of the cluster: {Obstacle}")]
     public static partial void SettingsAwaited(this ILogger logger, string obstacle);
 
-    [LoggerMessage(81, LogLevel.Error, "The settings are invalid for {Options}, which keeps any earlier values: correct them")]
-    public static partial void SettingsRejected(this ILogger logger, Exception failure, string options);
+    [LoggerMessage(81, LogLevel.Error, "The setting '{Key}' is invalid for {Options}, which keeps its last valid values: correct it")]
+    public static partial void SettingsRejected(this ILogger logger, Exception failure, string key, string options);
 
     [LoggerMessage(82, LogLevel.Error, "A listener of the configuration threw an exception at a change of the settings")]
     public static partial void SettingsListenerFailed(this ILogger logger, Exception failure);
+
+    [LoggerMessage(83, LogLevel.Warning, "The host starts without the current settings, with {Values}: {Obstacle}")]
+    public static partial void SettingsNotAwaited(this ILogger logger, string values, string obstacle);
+
+    [LoggerMessage(84, LogLevel.Warning, "This process ignores the settings of the cluster, because {Switch} is true")]
+    public static partial void SettingsIgnored(this ILogger logger, string @switch);
 
     [LoggerMessage(34, LogLevel.Warning, "{Node} keeps trying to delete a file: {Error}")]
     public static partial void ObsoleteFileKept(this ILogger logger, NodeId node, string error);

@@ -16,8 +16,9 @@ public sealed class RaftOperations
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
     private readonly RaftHost host;
+    private readonly SettingsValidator? validator;
 
-    internal RaftOperations(RaftHost host) => this.host = host;
+    internal RaftOperations(RaftHost host, SettingsValidator? validator = null) => (this.host, this.validator) = (host, validator);
 
     private OperatorRequestHandler Handler =>
         host.Operators ?? throw new RaftOperationException(RaftOperationFailure.Unavailable, "The node has not started: try again");
@@ -160,15 +161,18 @@ public sealed class RaftOperations
             ?? throw new RaftOperationException(RaftOperationFailure.Rejected, $"{Node.Id} has no main state machine: name a part");
     }
 
-    internal async Task<IReadOnlyDictionary<string, string>> ReadSettingsAsync(CancellationToken cancellationToken)
+    internal async Task<SettingsState> ReadSettingsAsync(CancellationToken cancellationToken)
     {
         var settings = GetSettings();
         await WaitUntilCurrentAsync(cancellationToken).ConfigureAwait(false);
-        return settings.LatestState.State.Values;
+        return settings.LatestState.State;
     }
 
     internal async Task ChangeSettingsAsync(SettingsCommand command, CancellationToken cancellationToken)
     {
+        var state = await ReadSettingsAsync(cancellationToken).ConfigureAwait(false);
+        if (validator?.FindProblem(state, command) is { } problem) throw new RaftOperationException(RaftOperationFailure.Invalid, problem);
+
         var settings = GetSettings();
         var change = ProposeAsync(token => settings.ProposeAsync(command, token), "Read the settings", cancellationToken);
         var (outcome, reason) = await change.ConfigureAwait(false);
@@ -195,7 +199,7 @@ public sealed class RaftOperations
     }
 
     private RaftNode<SettingsState, SettingsCommand, SettingsResult> GetSettings() =>
-        Node.FindPart(SettingsStateMachine.Part.Name) as RaftNode<SettingsState, SettingsCommand, SettingsResult>
+        Node.FindPart(SettingsPart.Name) as RaftNode<SettingsState, SettingsCommand, SettingsResult>
         ?? throw new RaftOperationException(RaftOperationFailure.Rejected, $"{Node.Id} has no settings: call AddSettings at every node");
 
     private async Task WaitUntilCurrentAsync(CancellationToken cancellationToken)

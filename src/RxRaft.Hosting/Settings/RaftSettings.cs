@@ -2,6 +2,7 @@ using System.Collections.Generic;
 using System.Reactive.Linq;
 using System.Threading;
 using System.Threading.Tasks;
+using RxRaft.Client;
 
 namespace RxRaft.Hosting;
 
@@ -13,8 +14,12 @@ namespace RxRaft.Hosting;
 public sealed class RaftSettings
 {
     private readonly IRaftClient<SettingsState, SettingsCommand, SettingsResult> client;
+    private readonly SettingsValidator validator;
+    private readonly RaftProcess process;
 
-    internal RaftSettings(IRaftClient<SettingsState, SettingsCommand, SettingsResult> client) => this.client = client;
+    internal RaftSettings(
+        IRaftClient<SettingsState, SettingsCommand, SettingsResult> client, SettingsValidator validator, RaftProcess process) =>
+        (this.client, this.validator, this.process) = (client, validator, process);
 
     /// <summary>All settings of the cluster, now and after changes, with the rules of <c>IRaftClient.Observe</c>.</summary>
     public IObservable<IReadOnlyDictionary<string, string>> Values => client.States.Select(latest => latest.State.Values);
@@ -31,12 +36,29 @@ public sealed class RaftSettings
 
     /// <summary>Applies a change as a whole, and at most once.</summary>
     /// <returns>False if one of its conditions does not hold. Then nothing has changed.</returns>
-    /// <exception cref="ArgumentException">A key or value is invalid, or the settings would be too large. Nothing has changed.</exception>
+    /// <exception cref="ArgumentException">
+    /// The options of this process or of a node reject a value, a key is invalid, or the settings would be too large. The message names
+    /// the key. Nothing has changed.
+    /// </exception>
     /// <exception cref="RaftRequestException">The change was rejected; or it has timed out, and may still be applied.</exception>
     public async Task<bool> ChangeAsync(SettingsChange change, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(change);
-        var (outcome, reason) = await client.ProposeAsync(change.Command, cancellationToken).ConfigureAwait(false);
+        var command = change.Command.Author is "" ? change.Command with { Author = process.Name } : change.Command;
+        var problem = await FindProblemAsync(command, cancellationToken).ConfigureAwait(false);
+        if (!string.IsNullOrEmpty(problem)) throw new ArgumentException(problem);
+
+        var (outcome, reason) = await client.ProposeAsync(command, cancellationToken).ConfigureAwait(false);
         return outcome == SettingsOutcome.Invalid ? throw new ArgumentException(reason) : outcome == SettingsOutcome.Applied;
+    }
+
+    /// <remarks>A client may lack the options of the nodes, so it also asks one of them.</remarks>
+    private async Task<string?> FindProblemAsync(SettingsCommand command, CancellationToken cancellationToken)
+    {
+        var state = await client.ReadStateAsync(cancellationToken).ConfigureAwait(false);
+        var problem = validator.FindProblem(state, command);
+        return problem is null && client is RemoteClient<SettingsState, SettingsCommand, SettingsResult>
+            ? await client.ReadAsync(SettingsPart.CreateCheck(validator), command, cancellationToken).ConfigureAwait(false)
+            : problem;
     }
 }

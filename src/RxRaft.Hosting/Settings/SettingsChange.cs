@@ -1,4 +1,6 @@
+using System.Collections.Generic;
 using System.Collections.Immutable;
+using System.Linq;
 
 namespace RxRaft.Hosting;
 
@@ -10,19 +12,34 @@ namespace RxRaft.Hosting;
 /// </remarks>
 public sealed class SettingsChange
 {
-    internal SettingsCommand Command { get; private init; } = new([], []);
+    internal SettingsCommand.Change Command { get; private init; } = new([], []);
 
     /// <summary>Returns a change that also sets a key.</summary>
     /// <exception cref="ArgumentException">The key is invalid, or the value is null or too long.</exception>
     public SettingsChange Set(string key, string value)
     {
         ArgumentNullException.ThrowIfNull(value);
-        return new() { Command = Command with { Writes = Add(Command.Writes, new(key, value)) } };
+        return Write(new(key, value));
     }
 
-    /// <summary>Returns a change that also removes a key, if it exists. The other sources of the configuration then count again.</summary>
+    /// <summary>Returns a change that also replaces a list as a whole, also one from another source such as a file.</summary>
+    /// <param name="key">That of the list, such as <c>Limits:Partners</c>.</param>
+    /// <param name="items">Its new items, in their order. There may be none.</param>
+    /// <exception cref="ArgumentException">The key is invalid, or an item is null or too long.</exception>
+    public SettingsChange SetList(string key, params IEnumerable<string> items)
+    {
+        ArgumentNullException.ThrowIfNull(items);
+        return items.Index().Aggregate(Replace(key), (change, item) => change.Set(TextFormat.Invariant($"{key}:{item.Index}"), item.Item));
+    }
+
+    /// <summary>Returns a change that also empties a section, and hides what other sources have in it. Set its new keys next.</summary>
     /// <exception cref="ArgumentException">The key is invalid.</exception>
-    public SettingsChange Remove(string key) => new() { Command = Command with { Writes = Add(Command.Writes, new(key, Value: null)) } };
+    /// <remarks>The cluster stores that as the key <c>section:$replace</c>. <see cref="Remove"/> of the section ends it.</remarks>
+    public SettingsChange Replace(string section) => Remove(section).Set(SettingsKeys.CreateReplaceMark(section), "true");
+
+    /// <summary>Returns a change that also removes a key and all keys below it. The other sources then count again.</summary>
+    /// <exception cref="ArgumentException">The key is invalid.</exception>
+    public SettingsChange Remove(string key) => Write(new(key, Value: null));
 
     /// <summary>Returns a change that is only applied if a key has a value before it (compare-and-set).</summary>
     /// <param name="key">Any key, also one that the change does not write.</param>
@@ -31,6 +48,17 @@ public sealed class SettingsChange
     public SettingsChange If(string key, string? expected) =>
         new() { Command = Command with { Conditions = Add(Command.Conditions, new(key, expected)) } };
 
+    /// <summary>Returns a change that names its author in the history. By default that is the process.</summary>
+    /// <param name="author">Such as the user of a page. The cluster does not check it, and keeps the first 200 characters.</param>
+    /// <exception cref="ArgumentException">It is null or empty.</exception>
+    public SettingsChange By(string author)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(author);
+        return new() { Command = Command with { Author = ForeignNames.Clean(author) } };
+    }
+
     private static ImmutableList<Setting> Add(ImmutableList<Setting> list, Setting setting) =>
-        SettingsStateMachine.FindProblem(setting) is { } problem ? throw new ArgumentException(problem) : list.Add(setting);
+        SettingsKeys.FindProblem(setting) is { } problem ? throw new ArgumentException(problem) : list.Add(setting);
+
+    private SettingsChange Write(Setting setting) => new() { Command = Command with { Writes = Add(Command.Writes, setting) } };
 }

@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using System.Linq;
 using System.Reactive.Disposables;
 using System.Reactive.Linq;
@@ -13,7 +14,8 @@ namespace RxRaft.Hosting;
 
 /// <summary>Keeps the <see cref="SettingsProvider"/> current, holds back the start of the host until it is, and reports outages.</summary>
 internal sealed class SettingsLoader(
-    IRaftClient<SettingsState, SettingsCommand, SettingsResult> client, SettingsProvider provider, RaftProcess process, ILogger logger)
+    IRaftClient<SettingsState, SettingsCommand, SettingsResult> client, SettingsProvider provider, SettingsValidator validator,
+    RaftProcess process, ILogger logger)
     : IHostedLifecycleService, IHealthCheck, IDisposable
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
@@ -22,34 +24,64 @@ internal sealed class SettingsLoader(
     /// <summary>Below the second for which Kubernetes waits for a probe by default.</summary>
     private static readonly TimeSpan CheckTimeout = TimeSpan.FromMilliseconds(800);
 
+    /// <summary>A node that is in reach answers a stale read at once.</summary>
+    private static readonly TimeSpan StaleReadTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly Lock gate = new();
+
     /// <summary>The revision that all listeners have seen.</summary>
     private readonly ReplaySubject<long> loadedRevision = new(bufferSize: 1);
 
     private readonly SingleAssignmentDisposable subscription = new();
     private volatile string obstacle = "the cluster has no leader, or is out of reach";
+    private volatile IReadOnlyList<InvalidOptions> invalidOptions = [];
+    private volatile bool hasStoppedWaiting;
+    private long reportedRevision = -1;
+
+    /// <summary>After this time the host starts without the current settings. Null to wait for them.</summary>
+    public TimeSpan? StartTimeout { get; init; }
+
+    /// <summary>Whether this process takes no settings from the cluster.</summary>
+    public bool IsSwitchedOff { get; init; }
 
     /// <remarks>The first value of each observation is read linearizably, so a restart or a retry replays no old values.</remarks>
     public async Task StartingAsync(CancellationToken cancellationToken)
     {
-        provider.OnRejected = (options, failure) => logger.SettingsRejected(failure, options.Name);
+        if (IsSwitchedOff)
+        {
+            logger.SettingsIgnored(SettingsKeys.IgnoreSwitch);
+            return;
+        }
+
         subscription.Disposable = client.States
             .RetryWhen(failures => failures.SelectMany(PauseAfter))
-            .Subscribe(latest => Load(latest.State), loadedRevision.OnError, loadedRevision.OnCompleted);
+            .Subscribe(latest => Load(latest.State, isStale: false), loadedRevision.OnError, loadedRevision.OnCompleted);
 
         using var warnings = process.Time.CreateTimer(_ => logger.SettingsAwaited(obstacle), null, WarningInterval, WarningInterval);
-        await WaitForRevisionAsync(0, cancellationToken).ConfigureAwait(false);
+        using var timeout = new LinkedTimeout(StartTimeout ?? Timeout.InfiniteTimeSpan, process.Time, cancellationToken);
+        try
+        {
+            await WaitForRevisionAsync(0, timeout.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            await LoadStaleAsync(cancellationToken).ConfigureAwait(false);
+        }
     }
 
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
-        if (provider.Current is null) return new(context.Registration.FailureStatus, $"The settings are not loaded yet: {obstacle}");
+        if (IsSwitchedOff)
+            return HealthCheckResult.Degraded($"The settings of the cluster are ignored: remove {SettingsKeys.IgnoreSwitch}");
+        if (provider.Current is null)
+            return new(hasStoppedWaiting ? HealthStatus.Degraded : context.Registration.FailureStatus,
+                $"The settings are not loaded yet: {obstacle}");
 
         var problem = await FindLagAsync(cancellationToken).ConfigureAwait(false);
         var loaded = TextFormat.Invariant($"The settings are those of revision {provider.Current.Revision}");
-        var (options, hasEarlierValues) = provider.RejectingOptions.OrderBy(rejecting => rejecting.HasEarlierValues).FirstOrDefault();
-        if (options is not null)
-            return new(hasEarlierValues ? HealthStatus.Degraded : context.Registration.FailureStatus,
-                $"{loaded}, but invalid for {options.Name}: the log says what to correct");
+        if (invalidOptions.MinBy(options => options.HasEarlierValues) is { } invalid)
+            return new(invalid.HasEarlierValues ? HealthStatus.Degraded : context.Registration.FailureStatus,
+                $"{loaded}, but '{invalid.Key}' is invalid for {invalid.Options}: the log says why");
         return problem is null
             ? HealthCheckResult.Healthy(loaded)
             : HealthCheckResult.Degraded($"{loaded}, and may be out of date: {problem}");
@@ -74,7 +106,41 @@ internal sealed class SettingsLoader(
         return failure is RaftRequestException ? Observable.Timer(RetryPause, process.LeaseScheduler) : Observable.Throw<long>(failure);
     }
 
-    private void Load(SettingsState state)
+    /// <summary>Takes what any node in reach has. If none answers, the host starts with its other sources alone.</summary>
+    private async Task LoadStaleAsync(CancellationToken cancellationToken)
+    {
+        using var timeout = new LinkedTimeout(StaleReadTimeout, process.Time, cancellationToken);
+        try
+        {
+            var (_, state) = await client.ReadStaleAsync(SettingsPart.State, timeout.Token).ConfigureAwait(false);
+            Load(state, isStale: true);
+            logger.SettingsNotAwaited(TextFormat.Invariant($"those of revision {state.Revision}, which may be old"), obstacle);
+        }
+        catch (Exception failure) when (failure is RaftRequestException or OperationCanceledException)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            logger.SettingsNotAwaited("only its local configuration", obstacle);
+        }
+
+        hasStoppedWaiting = true;
+        await Task.Yield();     // the start must not continue on a thread of the node or of its timers
+    }
+
+    private void Load(SettingsState state, bool isStale)
+    {
+        lock (gate)
+        {
+            var before = provider.Current;
+            if (isStale && before is not null) return;
+
+            Publish(state);
+            Validate(SettingsState.FindChangedKeys((before ?? SettingsState.Empty).Values, provider.Current!.Values));
+            if (!isStale) ReportInvalidOptions(state);
+            loadedRevision.OnNext(state.Revision);
+        }
+    }
+
+    private void Publish(SettingsState state)
     {
         try
         {
@@ -84,9 +150,33 @@ internal sealed class SettingsLoader(
         {
             logger.SettingsListenerFailed(failure.Flatten());
         }
-
-        loadedRevision.OnNext(state.Revision);
     }
+
+    /// <summary>Tries all options now. The first request that needs them may come only after a deployment has continued.</summary>
+    private void Validate(List<string> changedKeys)
+    {
+        if (changedKeys is []) return;
+
+        var earlier = invalidOptions;
+        invalidOptions = validator.FindInvalidOptions(changedKeys, earlier);
+        foreach (var invalid in invalidOptions.ExceptBy(earlier.Select(GetIdentity), GetIdentity))
+            logger.SettingsRejected(invalid.Failure, invalid.Key, invalid.Options);
+
+        static (string, string, string) GetIdentity(InvalidOptions invalid) => (invalid.Options, invalid.Key, invalid.Failure.Message);
+    }
+
+    /// <remarks>Once for each revision. If a report is lost, the log and the health check of this process still show the problem.</remarks>
+    private void ReportInvalidOptions(SettingsState state)
+    {
+        if (state.Revision == reportedRevision) return;
+
+        reportedRevision = state.Revision;
+        var reports = invalidOptions.Select(one => new SettingsCommand.Reject(state.Revision, one.Options, one.Key, process.Name));
+        foreach (var report in reports.Where(report => SettingsStateMachine.IsNew(state, report))) _ = TryProposeAsync(report);
+    }
+
+    private async Task TryProposeAsync(SettingsCommand.Reject report) =>
+        await ((Task)client.ProposeInternalAsync(report)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     /// <remarks>The caller must not continue on the thread that delivers the later changes.</remarks>
     private async Task WaitForRevisionAsync(long revision, CancellationToken cancellationToken)
@@ -103,7 +193,7 @@ internal sealed class SettingsLoader(
         var problem = "the cluster does not answer";
         try
         {
-            var revision = await client.ReadAsync(SettingsStateMachine.Revision, timeout.Token).ConfigureAwait(false);
+            var revision = await client.ReadAsync(SettingsPart.Revision, timeout.Token).ConfigureAwait(false);
             problem = "a later change has not arrived, or a listener blocks it";
             await WaitForRevisionAsync(revision, timeout.Token).ConfigureAwait(false);
             return null;

@@ -1,7 +1,7 @@
-using System.Collections.Concurrent;
 using System.Collections.Generic;
 using System.Linq;
 using Microsoft.Extensions.Configuration;
+using SettingValues = System.Collections.Immutable.ImmutableSortedDictionary<string, string>;
 
 namespace RxRaft.Hosting;
 
@@ -9,82 +9,53 @@ namespace RxRaft.Hosting;
 /// <param name="sections">Those that this process takes; empty for all.</param>
 internal sealed class SettingsProvider(string[] sections) : ConfigurationProvider, IConfigurationSource
 {
-    /// <summary>The state from which this thread is binding options. Work that their setup starts must not inherit it.</summary>
+    /// <summary>The values from which this thread is binding options. Work that their setup starts must not inherit them.</summary>
     [ThreadStatic]
-    private static (SettingsProvider? Owner, SettingsState? State) pinned;
+    private static Pin? pinned;
 
-    private readonly ConcurrentDictionary<(Type Type, string Name), Publication> lastAccepted = [], lastRejected = [];
     private volatile Publication? current;
+    private IConfigurationRoot? root;
 
-    /// <summary>Null until the settings are loaded.</summary>
+    /// <summary>The part of the settings that this process takes. Null until they are loaded.</summary>
     public SettingsState? Current => current?.State;
 
-    /// <summary>The options for which the current values are invalid. Those without earlier values throw.</summary>
-    public IEnumerable<(Type Type, bool HasEarlierValues)> RejectingOptions => lastRejected
-        .Where(options => options.Value == current)
-        .Select(options => (options.Key.Type, lastAccepted.ContainsKey(options.Key)));
+    public IConfigurationProvider Build(IConfigurationBuilder builder)
+    {
+        root = builder as IConfigurationRoot;
+        return this;
+    }
 
-    /// <summary>Called when options reject a state for the first time.</summary>
-    public Action<Type, Exception> OnRejected { get; set; } = (_, _) => { };
+    /// <summary>Returns the part of a state that this process takes.</summary>
+    public SettingsState Select(SettingsState state) => state.Select(sections);
 
-    private SettingsState Visible => (pinned.Owner == this ? pinned.State : Current) ?? SettingsState.Empty;
-
-    public IConfigurationProvider Build(IConfigurationBuilder builder) => this;
-
-    /// <summary>Replaces all values, and runs the listeners of the configuration. One call at a time.</summary>
+    /// <summary>Replaces all values, and runs the listeners of the configuration if one has changed. One call at a time.</summary>
     /// <exception cref="AggregateException">A listener has thrown. The others have run.</exception>
+    /// <remarks>A reload creates all options again. Polly 8.9.1 then closes its open circuits, so none may be needless.</remarks>
     public void Publish(SettingsState state)
     {
-        var others = state.Values.Keys.Where(key => sections is not [] && !sections.Any(own => SettingsStateMachine.IsInSection(key, own)));
-        current = new((current?.Number ?? 0) + 1, state with { Values = state.Values.RemoveRange(others) });
-        OnReload();
+        var (before, own) = (Current ?? SettingsState.Empty, Select(state));
+        var view = new View(own.Values);
+        current = new(own, view);
+
+        // Microsoft.FeatureManagement 4.8.0 reads this property instead of calling TryGet, if it merges the flags of several sources.
+        Data = view.Values.ToDictionary(pair => pair.Key, string? (pair) => pair.Value, SettingsKeys.Comparer);
+        if (SettingsState.FindChangedKeys(before.Values, own.Values) is not []) OnReload();
     }
 
-    /// <summary>Creates options from one state. If the current one does not fit them, it is the last one that did.</summary>
+    /// <summary>Creates options while this thread sees these values, and no others.</summary>
     /// <remarks>A binder reads one key at a time, so a change in between would give it a mix of old and new values.</remarks>
-    public T Bind<T>(string name, bool isFromConfiguration, Func<T> create)
+    public Binding Bind(SettingValues values, Func<object> create)
     {
-        if (current is not { } latest) return CreateFrom(SettingsState.Empty, create);
-
-        var key = (typeof(T), name);
-        try
-        {
-            var options = CreateFrom(latest.State, create);
-            lastAccepted.AddOrUpdate(key, latest, (_, other) => other.Number > latest.Number ? other : latest);
-            lastRejected.TryRemove(new(key, latest));
-            return options;
-        }
-        catch (Exception failure) when (isFromConfiguration)
-        {
-            if (lastRejected.GetValueOrDefault(key) != latest) OnRejected(typeof(T), failure);
-            lastRejected[key] = latest;
-            if (!lastAccepted.TryGetValue(key, out var earlier)) throw;
-            return CreateFrom(earlier.State, create);
-        }
-    }
-
-    public override bool TryGet(string key, out string? value) => Visible.Values.TryGetValue(key, out value);
-
-    /// <remarks>An assignment to the configuration goes to all its sources. It must not make this process differ from the others.</remarks>
-    public override void Set(string key, string? value) { }
-
-    public override IEnumerable<string> GetChildKeys(IEnumerable<string> earlierKeys, string? parentPath)
-    {
-        var prefix = parentPath is null ? "" : parentPath + ConfigurationPath.KeyDelimiter;
-        return Visible.Values.Keys
-            .Where(key => key.StartsWith(prefix, StringComparison.OrdinalIgnoreCase))
-            .Select(key => key[prefix.Length..].Split(ConfigurationPath.KeyDelimiter)[0])
-            .Concat(earlierKeys)
-            .Order(ConfigurationKeyComparer.Instance);
-    }
-
-    private T CreateFrom<T>(SettingsState state, Func<T> create)
-    {
+        var view = current is { } latest && latest.State.Values == values ? latest.View : new(values);
         var outer = pinned;
-        pinned = (this, state);
+        var pin = pinned = new(this, view, ReadSections: new(SettingsKeys.Comparer));
         try
         {
-            return create();
+            return new(create(), Failure: null, pin.ReadSections);
+        }
+        catch (Exception failure)
+        {
+            return new(Options: null, failure, pin.ReadSections);
         }
         finally
         {
@@ -92,6 +63,81 @@ internal sealed class SettingsProvider(string[] sections) : ConfigurationProvide
         }
     }
 
-    /// <param name="Number">Orders the states. Their revisions go back when the cluster is restored.</param>
-    private sealed record Publication(long Number, SettingsState State);
+    /// <summary>Goes back in the history until the options accept the values. At last it tries them without any.</summary>
+    /// <param name="readSections">What the binding of the current values has read.</param>
+    /// <returns>Also the values that have ended their validity. Null if they accept none.</returns>
+    /// <remarks>It depends only on the state, so a process that starts later finds the same values as one that was running.</remarks>
+    public (object Options, SettingValues Valid, SettingValues Invalid)? BindLastValid(
+        SettingsState state, IEnumerable<string> readSections, Func<object> create)
+    {
+        var (read, invalid) = (readSections.ToHashSet(SettingsKeys.Comparer), state.Values);
+        var earlier = state.WalkBack().Where(step => read.Any(step.Change.Touches)).Select(step => step.Before);
+        foreach (var values in state.Values.IsEmpty ? earlier : earlier.Append(SettingsState.Empty.Values))
+        {
+            var binding = Bind(values, create);
+            if (binding.Options is { } options) return (options, values, invalid);
+
+            read.UnionWith(binding.ReadSections);
+            invalid = values;
+        }
+
+        return null;
+    }
+
+    /// <remarks>A source cannot remove the key of an earlier one. It can only give it the value null.</remarks>
+    public override bool TryGet(string key, out string? value)
+    {
+        var view = Read(key);
+        return view.Values.TryGetValue(key, out value) || (view.HidesValueOf(key) && IsInEarlierSource(key));
+    }
+
+    /// <remarks>An assignment to the configuration goes to all its sources. It must not make this process differ from the others.</remarks>
+    public override void Set(string key, string? value) { }
+
+    public override IEnumerable<string> GetChildKeys(IEnumerable<string> earlierKeys, string? parentPath)
+    {
+        var view = Read(parentPath);
+        var prefix = parentPath is null ? "" : parentPath + ConfigurationPath.KeyDelimiter;
+        return view.Values.Keys
+            .Where(key => key.StartsWith(prefix, StringComparison.OrdinalIgnoreCase))
+            .Select(key => SettingsKeys.GetTopSection(key[prefix.Length..]))
+            .Concat(parentPath is not null && view.HidesChildrenOf(parentPath) ? [] : earlierKeys)
+            .Order(ConfigurationKeyComparer.Instance);
+    }
+
+    /// <summary>Returns the values that this thread sees, and records what a binding reads.</summary>
+    /// <param name="path">Null for the root. A binder then reads each section that it needs by its name.</param>
+    private View Read(string? path)
+    {
+        if (pinned is not { } pin || pin.Owner != this) return current?.View ?? View.Empty;
+
+        if (path is not null) pin.ReadSections.Add(SettingsKeys.GetTopSection(path));
+        return pin.View;
+    }
+
+    private bool IsInEarlierSource(string key) =>
+        root?.Providers.TakeWhile(source => source != this).Any(source => source.TryGet(key, out _)) ?? true;
+
+    private sealed record Publication(SettingsState State, View View);
+
+    private sealed record Pin(SettingsProvider Owner, View View, System.Collections.Generic.HashSet<string> ReadSections);
+
+    /// <summary>Separates the marks of replaced sections from the values.</summary>
+    private sealed class View(SettingValues all)
+    {
+        public static readonly View Empty = new(SettingsState.Empty.Values);
+
+        private readonly string[] replaced = [.. all.Keys.Select(SettingsKeys.FindReplacedSection).OfType<string>()];
+
+        public SettingValues Values { get; } = all.RemoveRange(all.Keys.Where(key => SettingsKeys.FindReplacedSection(key) is not null));
+
+        public bool HidesChildrenOf(string path) => replaced.Any(section => SettingsKeys.IsInSection(path, section));
+
+        public bool HidesValueOf(string key) =>
+            replaced.Any(section => key.Length > section.Length && SettingsKeys.IsInSection(key, section));
+    }
 }
+
+/// <summary>The result of one attempt to create options. It has either the options or the failure.</summary>
+/// <param name="ReadSections">The top sections of the configuration that it has read.</param>
+internal sealed record Binding(object? Options, Exception? Failure, IReadOnlySet<string> ReadSections);

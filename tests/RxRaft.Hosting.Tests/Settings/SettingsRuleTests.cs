@@ -13,10 +13,11 @@ public sealed class SettingsRuleTests
     [InlineData("Limits:")]
     [InlineData("Limits: Max")]
     [InlineData("kestrel:Endpoints:Http:Url")]
+    [InlineData("RaftSettings:Ignore")]
     [InlineData("Größe")]
     public void Invalid_key_is_refused_by_the_caller_and_by_the_cluster(string key)
     {
-        var command = new SettingsCommand([], [new("Good", "1"), new(key, "1")]);
+        var command = new SettingsCommand.Change([], [new("Good", "1"), new(key, "1")]);
 
         var (state, result) = new SettingsStateMachine().Apply(SettingsState.Empty, command, default);
 

@@ -115,28 +115,15 @@ public abstract class SettingsTests : IDisposable
     [Theory]
     [InlineData("many")]
     [InlineData("0")]
-    public void Value_that_the_options_reject_leaves_their_earlier_values(string max)
+    public void Change_that_the_options_reject_is_refused_with_its_key(string max)
     {
-        Listen();
         SetRange(1, 2);
+        var change = new SettingsChange().Set("Range:Caption", "x").Set("Range:Max", max).Set("Range:Min", "2");
 
-        Change(new SettingsChange().Set("Range:Min", "2").Set("Range:Max", max));
+        var failure = Assert.Throws<ArgumentException>(() => Change(change));
 
-        Assert.Equal((1, 2, HealthStatus.Degraded), (Current.Min, Current.Max, Health.Status));
-        SetRange(3, 4);
-        Assert.Equal((4, HealthStatus.Healthy), (Current.Max, Health.Status));
-    }
-
-    [Fact]
-    public void Process_that_starts_with_an_invalid_value_is_not_ready()
-    {
-        Change(new SettingsChange().Set("Range:Max", "many"));
-
-        Restart();
-        Listen();
-        test.Advance(5);
-
-        Assert.Equal(HealthStatus.Unhealthy, Health.Status);
+        Assert.StartsWith("'Range:Max' would be invalid for Range, so nothing was changed", failure.Message, StringComparison.Ordinal);
+        Assert.Equal((1, 2, HealthStatus.Healthy), (Current.Min, Current.Max, Health.Status));
     }
 
     [Fact]

@@ -19,7 +19,6 @@ internal sealed record KnownFault(string Name, string[] Causes, string[] Rules)
 
     public static readonly KnownFault[] All =
     [
-        new("setting-typo-stops-cluster", ["invalid setting"], [Uptime, Requests, Procedures, "leader work that fails is reported"]),
         new("main-rollback-loses-data", ["rollback of a first state machine"], LostState),
         new("main-canary-is-not-replicated", ["upgrade to a first state machine"], LostState),
         new("limit-locks-first-then-main",

@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using System.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
@@ -7,14 +8,17 @@ using RxRaft.Hosting;
 
 namespace RxRaft.Verification.Application;
 
-/// <summary>Settings, as in guides/settings.md. The processes count one up with compare-and-set, and another may get a typo.</summary>
+/// <summary>Settings, as in guides/settings.md. The processes count one up with compare-and-set, and others may get a typo.</summary>
 internal sealed class Prices(Shop shop)
 {
-    private const string MaxItemsKey = "Limits:MaxItems", Valid = "1000", Invalid = "1,000";
+    private const string Valid = "1000", Invalid = "1,000";
+
+    /// <summary>All processes have options with the first key, and only clients have options with the second.</summary>
+    private const string SharedKey = "Limits:MaxItems", ClientKey = "Quotas:MaxItems";
 
     private readonly Acknowledgements changes = new(shop, "one compare-and-set wins");
     private readonly Dictionary<SwarmProcess, (long Price, int DataLossCount)> minimums = [];
-    private string wantedMaxItems = Valid;
+    private readonly Dictionary<string, string> wanted = new() { [SharedKey] = Valid, [ClientKey] = Valid };
     private TimeSpan invalidAt;
 
     public static void AddTo(Shop shop) => new Prices(shop).AddRules();
@@ -26,6 +30,7 @@ internal sealed class Prices(Shop shop)
             minimums[process] = (changes.Highest, shop.DataLossCount);
             raft.AddSettings().Services.AddOptions<PriceOptions>().BindConfiguration("Prices");
             raft.Services.AddOptions<LimitOptions>().BindConfiguration("Limits");
+            if (!process.IsNode) raft.Services.AddOptions<LimitOptions>(ClientKey).BindConfiguration("Quotas");
         });
         shop.AddJob(shop.HasWork, job => job.RepeatAsync(shop.Random.NextBetween(4, 12), end => ChangeAsync(job, end)));
         shop.ExpectProgress("settings arrive", shop.AddJob(_ => true, ReadAsync), job => job.HasWaitedFor(5));
@@ -36,9 +41,10 @@ internal sealed class Prices(Shop shop)
 
     private void MakeTypo(Incident incident)
     {
-        incident.Detail = $"{MaxItemsKey}={Invalid}";
-        wantedMaxItems = Invalid;
-        incident.OnEnd(() => wantedMaxItems = Valid);
+        var key = incident.Random.NextInt(2) == 0 ? SharedKey : ClientKey;
+        incident.Detail = $"{key}={Invalid}";
+        wanted[key] = Invalid;
+        incident.OnEnd(() => wanted[key] = Valid);
     }
 
     private async Task ReadAsync(Job job)
@@ -48,7 +54,8 @@ internal sealed class Prices(Shop shop)
         for (; !job.Stopping.IsCancellationRequested; await job.WaitAsync(1, job.Stopping))
         {
             Check(job, prices.CurrentValue);
-            GC.KeepAlive(job.Get<IOptionsMonitor<LimitOptions>>().CurrentValue);
+            var limits = job.Get<IOptionsMonitor<LimitOptions>>();
+            GC.KeepAlive((limits.CurrentValue, limits.Get(ClientKey)));
         }
     }
 
@@ -72,9 +79,23 @@ internal sealed class Prices(Shop shop)
         var change = new SettingsChange().If("Prices:Price", price).Set("Prices:Price", $"{next}").Set("Prices:Copy", $"{next}");
         if (await settings.ChangeAsync(change, end)) changes.OnResult(call, next);
 
-        var maxItems = stored.GetValueOrDefault(MaxItemsKey, Valid);
-        if (maxItems == Invalid) invalidAt = shop.Swarm.Now;
-        if (maxItems != wantedMaxItems) await settings.SetAsync(MaxItemsKey, wantedMaxItems, end);
+        shop.Swarm.Assert("a value that the nodes reject is refused", stored.GetValueOrDefault(SharedKey) != Invalid);
+        var hasClient = shop.Swarm.Processes.Any(process => process is { IsNode: false, IsHealthy: true });
+        if (stored.GetValueOrDefault(ClientKey) == Invalid && hasClient) invalidAt = shop.Swarm.Now;
+        foreach (var (key, value) in wanted.Where(pair => pair.Value != stored.GetValueOrDefault(pair.Key)).ToList())
+            await TrySetAsync(settings, key, value, end);
+    }
+
+    private static async Task TrySetAsync(RaftSettings settings, string key, string value, CancellationToken end)
+    {
+        try
+        {
+            await settings.SetAsync(key, value, end);
+        }
+        catch (ArgumentException) when (value == Invalid)
+        {
+            // Only a node can store a value that the clients reject.
+        }
     }
 
     /// <summary>Two settings that always change together.</summary>

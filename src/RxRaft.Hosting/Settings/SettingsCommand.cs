@@ -1,0 +1,31 @@
+using System.Collections.Immutable;
+using System.Text.Json.Serialization;
+
+namespace RxRaft.Hosting;
+
+/// <summary>A key with its value, or with null if it has none.</summary>
+internal sealed record Setting(string Key, string? Value);
+
+/// <summary>A command of the <see cref="SettingsStateMachine"/>.</summary>
+[JsonDerivedType(typeof(Change), "change"), JsonDerivedType(typeof(Undo), "undo"), JsonDerivedType(typeof(Reject), "reject")]
+internal abstract record SettingsCommand
+{
+    private SettingsCommand() { }
+
+    /// <summary>The content of a <see cref="SettingsChange"/>.</summary>
+    /// <param name="Writes">In their order. One without a value removes its key and all keys below it.</param>
+    public sealed record Change(ImmutableList<Setting> Conditions, ImmutableList<Setting> Writes, string Author = "") : SettingsCommand;
+
+    /// <summary>Gives the keys of an earlier change the values that they had before it.</summary>
+    public sealed record Undo(long Revision, string Author) : SettingsCommand;
+
+    /// <summary>Records that the values of a revision are invalid for some options of a process.</summary>
+    /// <param name="Key">The key that has made them invalid.</param>
+    public sealed record Reject(long Revision, string Options, string Key, string Process) : SettingsCommand;
+}
+
+internal enum SettingsOutcome { Applied, ConditionFailed, Invalid }
+
+/// <summary>The result of a <see cref="SettingsCommand"/>.</summary>
+/// <param name="Reason">Why it was not applied, in English. It quotes no value, because values may be secret.</param>
+internal sealed record SettingsResult(SettingsOutcome Outcome, string Reason = "");

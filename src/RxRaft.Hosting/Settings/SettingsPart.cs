@@ -1,0 +1,40 @@
+using System.Collections.Generic;
+using System.Linq;
+
+namespace RxRaft.Hosting;
+
+/// <summary>The part with the settings, and its queries.</summary>
+internal static class SettingsPart
+{
+    public const string Name = "settings";
+
+    public static readonly RaftQuery<SettingsState, long> Revision = new("revision", state => state.Revision);
+
+    /// <summary>For a stale read, which needs a query.</summary>
+    public static readonly RaftQuery<SettingsState, SettingsState> State = new("state", state => state);
+
+    public static RaftPart<SettingsState, SettingsCommand, SettingsResult> Create(SettingsValidator validator) =>
+        new(Name, SettingsStateMachine.Instance, Revision, State, CreateCheck(validator)) { Describe = (state, _) => Describe(state) };
+
+    /// <summary>Says why the options of the process that runs it reject a command; empty if they accept it.</summary>
+    public static RaftQuery<SettingsState, SettingsCommand, string> CreateCheck(SettingsValidator validator) =>
+        new("check", (state, command) => validator.FindProblem(state, command) ?? "");
+
+    /// <summary>Returns the history, newest first.</summary>
+    public static List<SettingsHistoryEntry> DescribeHistory(SettingsState state) =>
+    [
+        .. from step in state.WalkBack()
+           let changes = step.Change.Replaced
+               .ConvertAll(old => new ChangedSetting(old.Key, old.Value, step.After.GetValueOrDefault(old.Key)))
+           select new SettingsHistoryEntry(step.Change.Number, step.Change.Date, step.Change.Author, changes),
+    ];
+
+    private static IEnumerable<PartTable> Describe(SettingsState state)
+    {
+        yield return new("values", ["key", "value"], state.Values.Select(pair => new[] { pair.Key, pair.Value }));
+        if (state.Rejections.IsEmpty) yield break;
+
+        var rows = state.Rejections.Select(rejection => new[] { rejection.Key, rejection.Options, string.Join(", ", rejection.Processes) });
+        yield return new("rejected values", ["key", "options", "first processes"], rows);
+    }
+}

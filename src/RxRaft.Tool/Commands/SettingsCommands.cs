@@ -1,0 +1,128 @@
+using System.CommandLine;
+using System.Net.Http;
+
+namespace RxRaft.Tool;
+
+/// <summary>The commands that read and change the settings of a running cluster.</summary>
+internal static class SettingsCommands
+{
+    private const int MaxShownLength = 60;
+
+    public static Command Create() =>
+        new("settings", "Read or change the replicated settings.") { CreateGet(), CreateSet(), CreateHistory(), CreateUndo() };
+
+    private static Command CreateGet()
+    {
+        var key = DataCommands.CreateOptional("key", "Print only the value of this key, or the settings in this section.");
+        return new Command("get", "Print the current settings.") { key }
+            .WithConnectionOptions().WithAction(async (input, output, cancellationToken) =>
+            {
+                using var client = input.Connect();
+                var all = await client.ReadAsync<Dictionary<string, string>>("settings", cancellationToken);
+                var wanted = input.GetValue(key);
+                var found = all.Where(pair => wanted is null || $"{pair.Key}:".StartsWith($"{wanted}:", StringComparison.OrdinalIgnoreCase))
+                    .ToDictionary();
+                if (wanted is not null && found.Count == 0) throw new ToolException(ExitCode.Refused, $"There is no setting '{wanted}'");
+
+                var isOneKey = found.Count == 1 && found.Keys.Single().Length == wanted?.Length;
+                output.Print(found, isOneKey ? found.Values : found.Select(pair => $"{pair.Key}={pair.Value}"));
+                return ExitCode.Success;
+            });
+    }
+
+    private static Command CreateSet()
+    {
+        var pairs = new Argument<string[]>("key=value") { Description = "The new values." };
+        var removed = new Option<string[]>("--remove") { HelpName = "key", Description = "Remove this key, and all keys below it." };
+        var replaced = new Option<string[]>("--replace")
+        {
+            HelpName = "section",
+            Description = "Empty this list or section first, and hide what files have in it.",
+        };
+        var expected = new Option<string[]>("--if") { HelpName = "key=value", Description = "Only if the key has this value." };
+        var missing = new Option<string[]>("--if-missing") { HelpName = "key", Description = "Only if the key does not exist." };
+        return new Command("set", "Change settings, all in one change.") { pairs, removed, replaced, expected, missing }
+            .WithConnectionOptions().WithAction(async (input, output, cancellationToken) =>
+            {
+                var writes = Parse(input.GetValue(pairs), input.GetValue(removed));
+                var conditions = Parse(input.GetValue(expected), input.GetValue(missing));
+                var sections = input.GetValue(replaced) ?? [];
+                string[] keys = [.. sections, .. writes.Keys];
+                if (keys is []) throw new ToolException(ExitCode.Usage, "Nothing would change: give key=value, or --remove key");
+
+                using var client = input.Connect();
+                var request = new { Set = writes, If = conditions, Replace = sections };
+                await client.ChangeAsync(HttpMethod.Patch, "settings", request, cancellationToken);
+                output.Print(new { Changed = keys }, $"Changed {string.Join(", ", keys)}.");
+                return ExitCode.Success;
+            });
+    }
+
+    private static Command CreateHistory() => new Command("history", "Print the latest changes, newest first, with time and author.")
+        .WithConnectionOptions().WithAction(async (input, output, cancellationToken) =>
+        {
+            using var client = input.Connect();
+            var history = await client.ReadAsync<Entry[]>("settings/history", cancellationToken);
+            var rows = history.SelectMany(entry => entry.Changes, (entry, change) =>
+                new[] { $"{entry.Revision}", $"{entry.Date:u}", entry.Author, change.Key, Show(change.Before), Show(change.After) });
+            string[] headings = ["REVISION", "TIME", "AUTHOR", "KEY", "BEFORE", "AFTER"];
+            output.Print(history, history is [] ? ["The history is empty."] : Output.FormatTable([headings, .. rows]));
+            return ExitCode.Success;
+        });
+
+    private static Command CreateUndo()
+    {
+        var revision = new Argument<long?>("revision")
+        {
+            Description = "From rxraft settings history. By default the latest change.",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        return new Command("undo", "Give the keys of one change their earlier values. That is a new change.") { revision }
+            .WithConnectionOptions().WithAction(async (input, output, cancellationToken) =>
+            {
+                using var client = input.Connect();
+                var history = await client.ReadAsync<Entry[]>("settings/history", cancellationToken);
+                var wanted = input.GetValue(revision);
+                if (history is []) throw new ToolException(ExitCode.Refused, "The history is empty: there is nothing to undo");
+
+                var undone = Array.Find(history, entry => entry.Revision == (wanted ?? entry.Revision))
+                    ?? throw new ToolException(ExitCode.Refused, $"The history has no revision {wanted}: see rxraft settings history");
+
+                await client.ChangeAsync(HttpMethod.Put, $"settings/undo/{undone.Revision}", body: null, cancellationToken);
+                var lines = undone.Changes.Select(change => $"  {change.Key}: {Show(change.After)} -> {Show(change.Before)}");
+                output.Print(undone, [$"Undid revision {undone.Revision} by {undone.Author}:", .. lines]);
+                return ExitCode.Success;
+            });
+    }
+
+    private static string Show(string? value) => value switch
+    {
+        null => "(none)",
+        { Length: > MaxShownLength } => $"{Output.ToOneLine(value[..MaxShownLength])}...",
+        _ => Output.ToOneLine(value),
+    };
+
+    private static Dictionary<string, string?> Parse(string[]? pairs, string[]? keysWithoutValue)
+    {
+        var values = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase);
+        foreach (var key in keysWithoutValue ?? []) Add(key, value: null);
+        foreach (var pair in pairs ?? [])
+        {
+            // A misspelled option must not become a setting.
+            if (pair.StartsWith('-') || pair.Split('=', 2) is not [var key, var value])
+                throw new ToolException(ExitCode.Usage, $"'{pair}' is neither an option nor key=value: see rxraft settings set --help");
+            Add(key, value);
+        }
+
+        return values;
+
+        void Add(string key, string? value)
+        {
+            if (!values.TryAdd(key, value)) throw new ToolException(ExitCode.Usage, $"The key '{key}' is given twice: give it once");
+        }
+    }
+
+    private sealed record Entry(long Revision, DateTimeOffset Date, string Author, Change[] Changes);
+
+    private sealed record Change(string Key, string? Before, string? After);
+}

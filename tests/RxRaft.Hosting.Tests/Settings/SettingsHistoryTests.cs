@@ -1,0 +1,107 @@
+using System.Buffers;
+using System.Linq;
+
+namespace RxRaft.Hosting;
+
+public sealed class SettingsHistoryTests
+{
+    private static readonly DateTimeOffset Date = new(2030, 1, 2, 3, 4, 5, TimeSpan.Zero);
+
+    private SettingsState state = SettingsState.Empty;
+
+    [Fact]
+    public void History_has_time_author_and_both_values_of_each_change_that_had_an_effect()
+    {
+        Set("A", "1");
+        Set("A", "1");
+        Apply(new SettingsChange().Remove("A").Set("B", "2").By("ada").Command);
+
+        var history = SettingsPart.DescribeHistory(state);
+
+        Assert.Equal([(2L, Date, "ada"), (1L, Date, "")], history.Select(entry => (entry.Revision, entry.Date, entry.Author)));
+        Assert.Equal([new("A", "1", null), new("B", null, "2")], history[0].Changes);
+        Assert.Equal([new("A", null, "1")], history[1].Changes);
+    }
+
+    [Fact]
+    public void Undo_restores_exactly_the_keys_of_its_change()
+    {
+        Apply(new SettingsChange().SetList("List", "a", "b").Command);
+        Apply(new SettingsChange().Remove("List").Set("Mail", "on").Command);
+        Set("Mail:Host", "later");
+
+        Assert.Equal(SettingsOutcome.Applied, Undo(2).Outcome);
+
+        Assert.Equal(["List:$replace", "List:0", "List:1", "Mail:Host"], state.Values.Keys);
+        Assert.Equal(4, state.History[^1].Number);
+    }
+
+    [Theory]
+    [InlineData(1, "'A' was changed again after revision 1")]
+    [InlineData(3, "The history has no revision 3")]
+    public void Undo_overwrites_no_later_change(long revision, string reason)
+    {
+        Set("A", "1");
+        Set("A", "2");
+
+        Assert.StartsWith(reason, Undo(revision).Reason, StringComparison.Ordinal);
+        Assert.Equal("2", state.Values["A"]);
+    }
+
+    [Fact]
+    public void Busy_section_pushes_out_only_its_own_changes()
+    {
+        Set("Quiet", "1");
+
+        for (var i = 0; i < 300; i++) Set("Busy", $"{i}");
+
+        Assert.Equal((SettingsStateMachine.MaxRevisions, 1L), (state.History.Count, state.History[0].Number));
+    }
+
+    [Fact]
+    public void Change_of_two_sections_is_forgotten_only_after_the_older_changes_of_both()
+    {
+        Set("Quiet", "1");
+        Apply(new SettingsChange().Set("Quiet", "2").Set("Busy", "x").Command);
+
+        for (var i = 0; i < 300; i++) Set("Busy", $"{i}");
+
+        Assert.DoesNotContain(state.History, change => change.Touches("Quiet"));
+    }
+
+    [Fact]
+    public void Largest_state_fits_into_a_frame()
+    {
+        foreach (var letter in "äöü")
+            for (var key = 0; key < 16; key++) Set($"K{key}", new(letter, 16_380));
+        for (var report = 0; report < 500; report++)
+            Apply(new SettingsCommand.Reject(state.Revision, Pad(0), $"K{report / 10}".PadRight(256, '+'), Pad(report)));
+
+        var bytes = new ArrayBufferWriter<byte>();
+        SettingsStateMachine.Instance.StateSerializer.Serialize(state, bytes);
+
+        Assert.InRange(bytes.WrittenCount, 1, 4 << 20);
+        static string Pad(int number) => $"{number}".PadRight(1_000, 'ä');
+    }
+
+    [Fact]
+    public void Rejection_that_a_correction_has_overtaken_is_not_recorded()
+    {
+        Set("Limits:Max", "many");
+        Set("Limits:Max", "1");
+
+        Apply(new SettingsCommand.Reject(Revision: 1, "Limits", "Limits:Max", "web"));
+
+        Assert.Empty(state.Rejections);
+    }
+
+    private void Set(string key, string value) => Apply(new SettingsChange().Set(key, value).Command);
+
+    private SettingsResult Undo(long revision) => Apply(new SettingsCommand.Undo(revision, "ada"));
+
+    private SettingsResult Apply(SettingsCommand command)
+    {
+        (state, var result) = SettingsStateMachine.Instance.Apply(state, command, new() { WallClock = Date });
+        return result;
+    }
+}
