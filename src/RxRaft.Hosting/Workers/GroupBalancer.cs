@@ -167,7 +167,7 @@ internal sealed class GroupBalancer(GroupState group, LeaseTable leases, Func<Gu
 
     /// <summary>Prefers a member at which it has not failed, then one that is known to work. No member is left out for ever.</summary>
     /// <remarks>The first move spreads the partitions of a sick member. Later moves follow the order of the ids.</remarks>
-    private Guid ChooseNextOwner(FailingPartition partition, IReadOnlySet<Guid> working) => assignees.MinBy(id => (
+    private Guid ChooseNextOwner(FailingPartition partition, System.Collections.Generic.HashSet<Guid> working) => assignees.MinBy(id => (
         partition.FailedAt.IndexOf(id),
         group.Members[id].Sickness is not null,
         !working.Contains(id),
