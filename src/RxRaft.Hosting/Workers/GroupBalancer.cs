@@ -11,8 +11,11 @@ namespace RxRaft.Hosting;
 /// <param name="getOtherLoad">Returns for a holder of leases, and so for a process, the sum of its shares in all other groups.</param>
 internal sealed class GroupBalancer(GroupState group, LeaseTable leases, Func<Guid, int> getOtherLoad, ApplyContext context)
 {
-    /// <summary>The members that can get partitions, in the order of their ids.</summary>
-    private List<Guid> assignees = [];
+    /// <summary>In the order of their ids. Every command comes here, so the balancer reads the tree of the members only once.</summary>
+    private readonly List<Seat> seats = [.. group.Members.Select(member => new Seat(member.Key, member.Value))];
+
+    /// <summary>Those that can get partitions.</summary>
+    private List<Seat> assignees = [];
 
     /// <summary>Whether sick members get smaller shares. If all are sick, they must still do the work.</summary>
     private bool hasHealthyAssignee;
@@ -22,30 +25,33 @@ internal sealed class GroupBalancer(GroupState group, LeaseTable leases, Func<Gu
     public (GroupState Group, LeaseTable Leases) Run()
     {
         ChooseAssignees();
-        var shares = ComputeShares();
-        foreach (var id in assignees) EndSicknessIfProven(id, shares[id]);
-        var isTrialDue = hasHealthyAssignee && assignees.Exists(id => NeedsTrial(group.Members[id], shares[id]));
-        foreach (var id in group.Members.Keys) RevokeAbove(id, shares.GetValueOrDefault(id), isTrialDue);
+        foreach (var seat in seats) CountAssignments(seat);
+        ComputeShares();
+        foreach (var seat in assignees) EndSicknessIfProven(seat);
+        var isTrialDue = hasHealthyAssignee && assignees.Exists(seat => seat.IsSick && seat.Held < seat.Share);
+        foreach (var seat in seats) RevokeAboveShare(seat, isTrialDue);
         if (assignees is not [] && leases.TokenProblem.IsNone) AssignFree();
-        return (group with { NextReview = FindNextReview() }, leases);
+
+        var changed = seats.Where(seat => seat.HasChanged).Select(seat => KeyValuePair.Create(seat.Id, seat.Member));
+        return (group with { Members = group.Members.SetItems(changed), NextReview = FindNextReview() }, leases);
     }
 
     /// <summary>The number of partitions changes only when no work runs under the old one.</summary>
     private void ChooseAssignees()
     {
-        var willing = group.Members.Where(member => member.Value.HasWork).ToList();
-        var eligible = willing.Exists(member => member.Value.WaitsUntil <= Now) ? willing.FindAll(one => !IsWaiting(one.Value)) : willing;
-        var wanted = ChooseNumberOfPartitions(eligible.ConvertAll(member => member.Value));
+        var willing = seats.FindAll(seat => seat.Member.HasWork);
+        var eligible = willing.Exists(seat => seat.Member.WaitsUntil <= Now) ? willing.FindAll(seat => !IsWaiting(seat.Member)) : willing;
+        var wanted = ChooseNumberOfPartitions(eligible.ConvertAll(seat => seat.Member));
         if (wanted != group.Partitions)
         {
-            if (group.Members.Values.Any(member => !member.Assignments.IsEmpty)) return;
+            if (seats.Exists(seat => !seat.Member.Assignments.IsEmpty)) return;
 
             group = group with { Partitions = wanted, Failing = group.Failing.Clear() };
         }
 
-        assignees = [.. eligible.Where(member => member.Value.Partitions == wanted).Select(member => member.Key)];
-        foreach (var id in assignees) EndWaits(id);
-        hasHealthyAssignee = assignees.Exists(id => group.Members[id].Sickness is null);
+        assignees = eligible.FindAll(seat => seat.Member.Partitions == wanted);
+        foreach (var seat in assignees) (seat.IsAssignee, seat.Member) = (true, EndWaits(seat.Member));
+        hasHealthyAssignee = assignees.Exists(seat => !seat.IsSick);
     }
 
     /// <summary>After a crash loop, a new member keeps what it has got when no other one could take it.</summary>
@@ -56,7 +62,7 @@ internal sealed class GroupBalancer(GroupState group, LeaseTable leases, Func<Gu
     private int ChooseNumberOfPartitions(List<MemberState> members)
     {
         if (members.TrueForAll(member => member.Partitions == group.Partitions)) return group.Partitions;
-        if (group.Members.Values.Any(member => member.Assignments.Exists(one => one.Health == WorkHealth.Stuck))) return group.Partitions;
+        if (seats.Exists(seat => seat.Member.Assignments.Exists(one => one.Health == WorkHealth.Stuck))) return group.Partitions;
 
         var voting = members.FindAll(member => member.Partitions == group.Partitions || member.VotesFrom <= Now);
         return (voting is [] ? members : voting).CountBy(member => member.Partitions)
@@ -64,119 +70,121 @@ internal sealed class GroupBalancer(GroupState group, LeaseTable leases, Func<Gu
             .First().Key;
     }
 
-    private void EndWaits(Guid id)
+    private MemberState EndWaits(MemberState member)
     {
-        var member = group.Members[id];
         if (member.WaitsUntil > TimeSpan.Zero && member.WaitsUntil <= Now)
             member = member with { WaitsUntil = default, IsDraining = false };
         if (member.Sickness is { IsResting: true } sickness && sickness.RestsUntil <= Now)
             member = member with { Sickness = sickness with { RestsUntil = default } };
-        if (!ReferenceEquals(member, group.Members[id])) group = group.SetMember(id, member);
+        return member;
     }
 
-    /// <summary>A member that has rested, and does its whole share, needs no trial.</summary>
-    private void EndSicknessIfProven(Guid id, int share)
+    private void CountAssignments(Seat seat)
     {
-        if (group.Members[id] is { Sickness.IsResting: false } member && CountProven(member) >= Math.Max(1, share))
-            group = group.SetMember(id, member with { Sickness = null });
-    }
-
-    private bool NeedsTrial(MemberState member, int share) => member.Sickness is not null && member.Assignments.Count(IsInShare) < share;
-
-    /// <summary>Shares differ by at most one, except that sick members may have less.</summary>
-    private Dictionary<Guid, int> ComputeShares()
-    {
-        var (shares, rest) = (new Dictionary<Guid, int>(), group.Partitions);
-        var sick = assignees.Where(id => hasHealthyAssignee && group.Members[id].Sickness is not null);
-        foreach (var (id, capacity) in sick.Select(id => (Id: id, Capacity: GetCapacity(group.Members[id]))).OrderBy(one => one.Capacity))
+        for (var i = 0; i < seat.Member.Assignments.Count; i++)
         {
-            if (capacity > rest / (assignees.Count - shares.Count)) break;
+            var assignment = seat.Member.Assignments[i];
+            if (!IsInShare(assignment)) continue;
 
-            shares[id] = capacity;
-            rest -= capacity;
+            seat.Held++;
+            if (!assignment.IsTrial) seat.Proven++;
         }
-
-        // The larger shares go to the processes with the least other work. Among those, the fewest partitions move.
-        var ranking = assignees.Where(id => !shares.ContainsKey(id))
-            .OrderBy(id => getOtherLoad(group.Members[id].Lease.Holder))
-            .ThenByDescending(id => group.Members[id].Assignments.Count(IsInShare))
-            .ToList();
-        var (share, largerShares) = Math.DivRem(rest, Math.Max(ranking.Count, 1));
-        foreach (var (rank, id) in ranking.Index()) shares[id] = rank < largerShares ? share + 1 : share;
-        return shares;
     }
-
-    private int GetCapacity(MemberState sick) => CountProven(sick) + (sick.Sickness!.IsResting ? 0 : 1);
-
-    private int CountProven(MemberState member) => member.Assignments.Count(assignment => IsInShare(assignment) && !assignment.IsTrial);
 
     /// <summary>Failing partitions count in no share, so that their moves do not make other partitions move.</summary>
     private bool IsInShare(Assignment assignment) =>
         assignment is { IsRevoked: false, Health: not WorkHealth.Failing } && !group.Failing.ContainsKey(assignment.Number);
 
+    /// <summary>Shares differ by at most one, except that sick members may have less.</summary>
+    private void ComputeShares()
+    {
+        var (others, rest) = (assignees.ToList(), group.Partitions);
+        foreach (var sick in assignees.Where(seat => hasHealthyAssignee && seat.IsSick).OrderBy(GetCapacity))
+        {
+            if (GetCapacity(sick) > rest / others.Count) break;
+
+            sick.Share = GetCapacity(sick);
+            rest -= sick.Share;
+            others.Remove(sick);
+        }
+
+        // The larger shares go to the processes with the least other work. Among those, the fewest partitions move.
+        var (share, largerShares) = Math.DivRem(rest, Math.Max(others.Count, 1));
+        foreach (var seat in others) seat.Share = share;
+        var ranking = others.OrderBy(seat => getOtherLoad(seat.Member.Lease.Holder)).ThenByDescending(seat => seat.Held);
+        foreach (var seat in ranking.Take(largerShares)) seat.Share++;
+
+        static int GetCapacity(Seat sick) => sick.Proven + (sick.Member.Sickness!.IsResting ? 0 : 1);
+    }
+
+    /// <summary>A member that has rested, and does its whole share, needs no trial.</summary>
+    private static void EndSicknessIfProven(Seat seat)
+    {
+        if (seat.Member.Sickness is { IsResting: false } && seat.Proven >= Math.Max(1, seat.Share))
+            seat.Member = seat.Member with { Sickness = null };
+    }
+
     /// <summary>Revokes what keeps failing here, and the surplus: the newest, whose caches have had the least time to fill.</summary>
     /// <param name="isTrialDue">Then the oldest go instead. A failed trial returns as the newest, and would be chosen again.</param>
-    private void RevokeAbove(Guid id, int share, bool isTrialDue)
+    private void RevokeAboveShare(Seat seat, bool isTrialDue)
     {
-        var member = group.Members[id];
-        if (member.Share == share && member.Assignments.IsEmpty) return;
+        if (seat.Member.Share != seat.Share) seat.Member = seat.Member with { Share = seat.Share };
+        if (seat.Held == seat.Member.Assignments.Count && seat.Held <= seat.Share) return;
 
-        var isAssignee = assignees.BinarySearch(id) >= 0;
-        var counted = member.Assignments.Where(IsInShare);
-        var surplus = (isTrialDue ? counted.SkipLast(share) : counted.Skip(share)).ToHashSet();
-        if (member.Assignments.Exists(MustMove))
-        {
-            var assignments = member.Assignments.ConvertAll(one => MustMove(one) ? one with { IsRevoked = true } : one);
-            (member, leases) = (member with { Assignments = assignments }).IssueToken(leases, context);
-        }
-        else if (member.Share == share)
-        {
-            return;     // the same object, so that its observer is not asked again
-        }
+        var counted = seat.Member.Assignments.Where(IsInShare);
+        Revoke(seat, surplus: [.. isTrialDue ? counted.SkipLast(seat.Share) : counted.Skip(seat.Share)]);
+    }
 
-        group = group.SetMember(id, member with { Share = share });
+    private void Revoke(Seat seat, System.Collections.Generic.HashSet<Assignment> surplus)
+    {
+        if (!seat.Member.Assignments.Exists(MustMove)) return;
+
+        var assignments = seat.Member.Assignments.ConvertAll(one => MustMove(one) ? one with { IsRevoked = true } : one);
+        (seat.Member, leases) = (seat.Member with { Assignments = assignments }).IssueToken(leases, context);
+        seat.Held -= surplus.Count;
 
         bool MustMove(Assignment one) =>
-            !one.IsRevoked && (!isAssignee || surplus.Contains(one) || (one.Health == WorkHealth.Failing && assignees.Count > 1));
+            !one.IsRevoked && (!seat.IsAssignee || surplus.Contains(one) || (one.Health == WorkHealth.Failing && assignees.Count > 1));
     }
 
     private void AssignFree()
     {
-        var owned = group.Members.Values.SelectMany(member => member.Assignments).Select(assignment => assignment.Number);
-        var free = Enumerable.Range(0, group.Partitions).Except(owned).ToLookup(group.Failing.ContainsKey);
-        if (free.Count == 0) return;
+        if (seats.Sum(seat => seat.Member.Assignments.Count) == group.Partitions) return;
 
-        var open = new SortedSet<(int Count, Guid Id)>(
-            assignees.Select(id => (Count: group.Members[id].Assignments.Count(IsInShare), Id: id)).Where(HasRoom));
+        var owned = seats.SelectMany(seat => seat.Member.Assignments).Select(assignment => assignment.Number);
+        var free = Enumerable.Range(0, group.Partitions).Except(owned).ToLookup(group.Failing.ContainsKey);
+        var open = new PriorityQueue<Seat, (int Held, Guid Id)>();
+        foreach (var seat in assignees) EnqueueIfRoom(seat);
         foreach (var number in free[false])
         {
-            var (count, id) = open.Min;
-            open.Remove((count, id));
-            if (HasRoom((count + 1, id))) open.Add((count + 1, id));
-
-            var trial = hasHealthyAssignee ? group.Members[id].Sickness : null;
-            Assign(id, number, trial?.Probation ?? TimeSpan.Zero, isTrial: trial is not null);
+            var seat = open.Dequeue();
+            var trial = hasHealthyAssignee ? seat.Member.Sickness : null;
+            Assign(seat, number, trial?.Probation ?? TimeSpan.Zero, isTrial: trial is not null);
+            seat.Held++;
+            EnqueueIfRoom(seat);
         }
 
-        var working = free[true].Any() ? assignees.Where(id => group.Members[id].HasWorkingPartition).ToHashSet() : [];
+        var working = free[true].Any() ? assignees.Where(seat => seat.Member.HasWorkingPartition).ToHashSet() : [];
         foreach (var number in free[true])
             Assign(ChooseNextOwner(group.Failing[number], working), number, group.Failing[number].Probation, isTrial: false);
 
-        bool HasRoom((int Count, Guid Id) assignee) => assignee.Count < group.Members[assignee.Id].Share;
+        void EnqueueIfRoom(Seat seat)
+        {
+            if (seat.Held < seat.Share) open.Enqueue(seat, (seat.Held, seat.Id));
+        }
     }
 
     /// <summary>Prefers a member at which it has not failed, then one that is known to work. No member is left out for ever.</summary>
     /// <remarks>The first move spreads the partitions of a sick member. Later moves follow the order of the ids.</remarks>
-    private Guid ChooseNextOwner(FailingPartition partition, System.Collections.Generic.HashSet<Guid> working) => assignees.MinBy(id => (
-        partition.FailedAt.IndexOf(id),
-        group.Members[id].Sickness is not null,
-        !working.Contains(id),
-        partition.FailedAt is [_] ? group.Members[id].Assignments.Count : id > partition.FailedAt[^1] ? 0 : 1));
+    private Seat ChooseNextOwner(FailingPartition partition, System.Collections.Generic.HashSet<Seat> working) => assignees.MinBy(seat => (
+        partition.FailedAt.IndexOf(seat.Id),
+        seat.IsSick,
+        !working.Contains(seat),
+        partition.FailedAt is [_] ? seat.Member.Assignments.Count : seat.Id > partition.FailedAt[^1] ? 0 : 1))!;
 
-    private void Assign(Guid id, int number, TimeSpan probation, bool isTrial)
+    private void Assign(Seat seat, int number, TimeSpan probation, bool isTrial)
     {
-        (var member, leases) = group.Members[id].Assign(Create, leases, context);
-        group = group.SetMember(id, member);
+        (seat.Member, leases) = seat.Member.Assign(Create, leases, context);
 
         Assignment Create(long token) => new(number, token, FirstToken: token, context.WallClock)
         {
@@ -186,10 +194,44 @@ internal sealed class GroupBalancer(GroupState group, LeaseTable leases, Func<Gu
         };
     }
 
-    private TimeSpan FindNextReview() => group.Members.IsEmpty
-        ? group.KeptUntil
-        : group.Members.Values.SelectMany(GetReviewTimes).Where(time => time > Now).DefaultIfEmpty(TimeSpan.MaxValue).Min();
+    private TimeSpan FindNextReview()
+    {
+        var next = seats is [] ? group.KeptUntil : TimeSpan.MaxValue;
+        foreach (var member in seats.Select(seat => seat.Member))
+        {
+            Consider(member.WaitsUntil);
+            if (member.Sickness is { } sickness) Consider(sickness.RestsUntil);
+            if (member.Partitions != group.Partitions) Consider(member.VotesFrom);
+        }
 
-    private TimeSpan[] GetReviewTimes(MemberState member) =>
-        [member.WaitsUntil, member.Sickness?.RestsUntil ?? default, member.Partitions == group.Partitions ? default : member.VotesFrom];
+        return next;
+
+        void Consider(TimeSpan time) => next = time > Now ? Durations.Min(next, time) : next;
+    }
+
+    /// <summary>One member while the balancer works on it.</summary>
+    private sealed class Seat(Guid id, MemberState before)
+    {
+        private MemberState? changed;
+
+        public Guid Id => id;
+
+        public MemberState Member { get => changed ?? before; set => changed = value; }
+
+        /// <summary>A member that has not changed must stay the same object, so that its observer is not asked again.</summary>
+        public bool HasChanged => !ReferenceEquals(Member, before);
+
+        public bool IsSick => Member.Sickness is not null;
+
+        public bool IsAssignee { get; set; }
+
+        /// <summary>The number of partitions that it should have after this command.</summary>
+        public int Share { get; set; }
+
+        /// <summary>The number of its partitions that count in its share.</summary>
+        public int Held { get; set; }
+
+        /// <summary>The number of those that are no trials.</summary>
+        public int Proven { get; set; }
+    }
 }

@@ -150,7 +150,7 @@ internal sealed class WorkerStateMachine(int maxMembers = 2_000, int maxGroups =
     private static ImmutableSortedDictionary<Guid, int> ReplaceShares(
         ImmutableSortedDictionary<Guid, int> loads, Dictionary<Guid, int> before, Dictionary<Guid, int> after)
     {
-        foreach (var holder in before.Keys.Union(after.Keys))
+        foreach (var holder in after.Keys.Concat(before.Keys.Where(holder => !after.ContainsKey(holder))))
         {
             var change = after.GetValueOrDefault(holder) - before.GetValueOrDefault(holder);
             if (change == 0) continue;
@@ -162,8 +162,13 @@ internal sealed class WorkerStateMachine(int maxMembers = 2_000, int maxGroups =
         return loads;
     }
 
-    private static Dictionary<Guid, int> SumShares(GroupState? group) =>
-        (group?.Members.Values ?? []).AggregateBy(member => member.Lease.Holder, 0, (sum, member) => sum + member.Share).ToDictionary();
+    private static Dictionary<Guid, int> SumShares(GroupState? group)
+    {
+        var sums = new Dictionary<Guid, int>(group?.Members.Count ?? 0);
+        foreach (var member in group?.Members.Values ?? [])
+            sums[member.Lease.Holder] = sums.GetValueOrDefault(member.Lease.Holder) + member.Share;
+        return sums;
+    }
 
     /// <summary>Groups that are only kept for an alarm must not keep a new one out.</summary>
     private WorkerTable MakeRoom(WorkerTable table, string name) => table.Groups.Count < maxGroups || table.Groups.ContainsKey(name)
