@@ -105,13 +105,14 @@ internal sealed class WorkerFleet : IDisposable
 
     private async Task WorkAsync(Run run, CancellationToken stop)
     {
+        var time = run.Time;
         var others = Running.Where(other => other.Group == run.Group);
         if (others.Any(other => other.Partition == run.Partition || other.Partitions != run.Partitions)) Overlaps.Add(run);
         Starts.Add(run);
         Running.Add(run);
         try
         {
-            await (Behave(run) ?? Task.Delay(Timeout.InfiniteTimeSpan, run.Time, stop));
+            await (Behave(run) ?? Task.Delay(Timeout.InfiniteTimeSpan, time, stop));
         }
         finally
         {
