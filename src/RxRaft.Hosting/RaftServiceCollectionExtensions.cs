@@ -247,7 +247,7 @@ public static class RaftServiceCollectionExtensions
         services.AddSingleton<NodeFactory>();
         services.AddSingleton<RaftHost>();
         services.AddSingleton(provider =>
-            new RaftOperations(provider.GetRequiredService<RaftHost>(), provider.GetService<SettingsValidator>()));
+            new RaftOperations(provider.GetRequiredService<RaftHost>(), provider.GetService<RaftSettings>()));
         services.AddHostedService(provider => provider.GetRequiredService<RaftHost>());
         services.AddSingleton(provider => provider.GetRequiredService<RaftHost>().Node);
         services.AddSingleton(provider => provider.GetRequiredService<RaftHost>().Resources.Transport as TcpTransport

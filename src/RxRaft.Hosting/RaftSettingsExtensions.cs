@@ -40,6 +40,8 @@ public static class RaftSettingsExtensions
 
         services.AddSingleton(_ => new SettingsProvider(sections ?? []));
         services.AddTransient(typeof(IOptionsFactory<>), typeof(SettingsOptionsFactory<>));
+        services.AddSingleton(typeof(IOptionsMonitor<>), typeof(SettingsOptionsMonitor<>));
+        services.AddSingleton(typeof(IOptions<>), typeof(FixedOptions<>));
         services.AddSingleton(provider => new SettingsValidator(provider, services, provider.GetRequiredService<SettingsProvider>()));
         services.AddSingleton(provider =>
             new RaftSettings(GetClient(provider), GetValidator(provider), provider.GetRequiredService<RaftProcess>()));

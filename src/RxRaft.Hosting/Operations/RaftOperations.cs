@@ -16,9 +16,9 @@ public sealed class RaftOperations
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
     private readonly RaftHost host;
-    private readonly SettingsValidator? validator;
+    private readonly RaftSettings? changes;
 
-    internal RaftOperations(RaftHost host, SettingsValidator? validator = null) => (this.host, this.validator) = (host, validator);
+    internal RaftOperations(RaftHost host, RaftSettings? settings = null) => (this.host, changes) = (host, settings);
 
     private OperatorRequestHandler Handler =>
         host.Operators ?? throw new RaftOperationException(RaftOperationFailure.Unavailable, "The node has not started: try again");
@@ -170,11 +170,8 @@ public sealed class RaftOperations
 
     internal async Task ChangeSettingsAsync(SettingsCommand command, CancellationToken cancellationToken)
     {
-        var state = await ReadSettingsAsync(cancellationToken).ConfigureAwait(false);
-        if (validator?.FindProblem(state, command) is { } problem) throw new RaftOperationException(RaftOperationFailure.Invalid, problem);
-
-        var settings = GetSettings();
-        var change = ProposeAsync(token => settings.ProposeAsync(command, token), "Read the settings", cancellationToken);
+        var settings = changes ?? throw CreateMissingSettings();
+        var change = ProposeAsync(token => settings.CheckAndProposeAsync(command, token), "Read the settings", cancellationToken);
         var (outcome, reason) = await change.ConfigureAwait(false);
         if (outcome == SettingsOutcome.Invalid) throw new RaftOperationException(RaftOperationFailure.Invalid, reason);
         if (outcome == SettingsOutcome.ConditionFailed) throw new RaftOperationException(RaftOperationFailure.Rejected, reason);
@@ -200,7 +197,10 @@ public sealed class RaftOperations
 
     private RaftNode<SettingsState, SettingsCommand, SettingsResult> GetSettings() =>
         Node.FindPart(SettingsPart.Name) as RaftNode<SettingsState, SettingsCommand, SettingsResult>
-        ?? throw new RaftOperationException(RaftOperationFailure.Rejected, $"{Node.Id} has no settings: call AddSettings at every node");
+        ?? throw CreateMissingSettings();
+
+    private RaftOperationException CreateMissingSettings() =>
+        new(RaftOperationFailure.Rejected, $"{Node.Id} has no settings: call AddSettings at every node");
 
     private async Task WaitUntilCurrentAsync(CancellationToken cancellationToken)
     {

@@ -9,10 +9,13 @@ namespace RxRaft.Hosting;
 /// <summary>Reads and changes the settings of the cluster. Inject it after <c>AddSettings</c>. Thread-safe.</summary>
 /// <remarks>
 /// A change reaches the configuration of each process a moment after it is applied, also that of this one.
-/// <see cref="SettingsChange"/> has the rules for keys and values. All of them together have at most 262,144 characters.
+/// <see cref="SettingsChange"/> has the rules for keys and values. Together they have at most 4,096 keys and 131,072 characters.
 /// </remarks>
 public sealed class RaftSettings
 {
+    /// <summary>After so many races, a change is applied anyway. If it does not fit the others, options keep their values.</summary>
+    private const int MaxChecks = 5;
+
     private readonly IRaftClient<SettingsState, SettingsCommand, SettingsResult> client;
     private readonly SettingsValidator validator;
     private readonly RaftProcess process;
@@ -45,17 +48,28 @@ public sealed class RaftSettings
     {
         ArgumentNullException.ThrowIfNull(change);
         var command = change.Command.Author is "" ? change.Command with { Author = process.Name } : change.Command;
-        var problem = await FindProblemAsync(command, cancellationToken).ConfigureAwait(false);
-        if (!string.IsNullOrEmpty(problem)) throw new ArgumentException(problem);
-
-        var (outcome, reason) = await client.ProposeAsync(command, cancellationToken).ConfigureAwait(false);
+        var (outcome, reason) = await CheckAndProposeAsync(command, cancellationToken).ConfigureAwait(false);
         return outcome == SettingsOutcome.Invalid ? throw new ArgumentException(reason) : outcome == SettingsOutcome.Applied;
     }
 
-    /// <remarks>A client may lack the options of the nodes, so it also asks one of them.</remarks>
-    private async Task<string?> FindProblemAsync(SettingsCommand command, CancellationToken cancellationToken)
+    /// <remarks>Two changes may each be valid alone, and invalid together. So the one that comes second is tried again.</remarks>
+    internal async Task<SettingsResult> CheckAndProposeAsync(SettingsCommand command, CancellationToken cancellationToken)
     {
-        var state = await client.ReadStateAsync(cancellationToken).ConfigureAwait(false);
+        for (var checks = 1; ; checks++)
+        {
+            var state = await client.ReadStateAsync(cancellationToken).ConfigureAwait(false);
+            var problem = await FindProblemAsync(state, command, cancellationToken).ConfigureAwait(false);
+            if (!string.IsNullOrEmpty(problem)) return new(SettingsOutcome.Invalid, problem);
+
+            var guarded = checks < MaxChecks ? command with { CheckedRevision = state.Revision } : command;
+            var result = await client.ProposeAsync(guarded, cancellationToken).ConfigureAwait(false);
+            if (result.Outcome != SettingsOutcome.Outdated) return result;
+        }
+    }
+
+    /// <remarks>A client may lack the options of the nodes, so it also asks one of them.</remarks>
+    private async Task<string?> FindProblemAsync(SettingsState state, SettingsCommand command, CancellationToken cancellationToken)
+    {
         var problem = validator.FindProblem(state, command);
         return problem is null && client is RemoteClient<SettingsState, SettingsCommand, SettingsResult>
             ? await client.ReadAsync(SettingsPart.CreateCheck(validator), command, cancellationToken).ConfigureAwait(false)

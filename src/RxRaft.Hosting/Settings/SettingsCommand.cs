@@ -12,6 +12,9 @@ internal abstract record SettingsCommand
 {
     private SettingsCommand() { }
 
+    /// <summary>The revision on which options have tried it. It is outdated after a later change of one of its top sections.</summary>
+    public long CheckedRevision { get; init; } = long.MaxValue;
+
     /// <summary>The content of a <see cref="SettingsChange"/>.</summary>
     /// <param name="Writes">In their order. One without a value removes its key and all keys below it.</param>
     public sealed record Change(ImmutableList<Setting> Conditions, ImmutableList<Setting> Writes, string Author = "") : SettingsCommand;
@@ -24,7 +27,7 @@ internal abstract record SettingsCommand
     public sealed record Reject(long Revision, string Options, string Key, string Process) : SettingsCommand;
 }
 
-internal enum SettingsOutcome { Applied, ConditionFailed, Invalid }
+internal enum SettingsOutcome { Applied, ConditionFailed, Invalid, Outdated }
 
 /// <summary>The result of a <see cref="SettingsCommand"/>.</summary>
 /// <param name="Reason">Why it was not applied, in English. It quotes no value, because values may be secret.</param>

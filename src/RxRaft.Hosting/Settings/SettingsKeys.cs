@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using System.Collections.Immutable;
 using System.Linq;
 
@@ -16,7 +17,10 @@ internal static class SettingsKeys
 
     /// <summary>A wrong value there would lock operators out of every node, and a client could grant itself their rights.</summary>
     private static readonly ImmutableArray<string> ReservedSections =
-        ["AllowedHosts", "Authentication", "Http_Ports", "Https_Ports", "Kestrel", "Raft", "RaftSettings", "Urls"];
+    [
+        "AllowedHosts", "Authentication", "ForwardedHeaders_Enabled", "Http_Ports", "Https_Port", "Https_Ports", "Kestrel", "Raft",
+        "RaftClient", "RaftSettings", "Urls",
+    ];
 
     public static StringComparer Comparer => StringComparer.OrdinalIgnoreCase;
 
@@ -30,6 +34,8 @@ internal static class SettingsKeys
             $"A setting has the key '{Handshake.SanitizeForLog(key)}': use printable ASCII characters, with only ':' between its sections",
         { Key: var key } when ReservedSections.Any(section => IsInSection(key, section)) =>
             $"'{key}' configures how a process is reached, so it cannot be replicated: set it in the configuration of each process",
+        { Key: var key, Value: not null } when IsInSection(key, "Logging") && !IsLogLevel(key) =>
+            $"'{key}' could make the loggers of all nodes fail: replicate only log levels, with at most one '*' in a category",
         { Value.Length: > MaxValueLength } => TextFormat.Invariant(
             $"The value of '{setting.Key}' has {setting.Value.Length} characters: use at most {MaxValueLength}"),
         _ => null,
@@ -47,6 +53,15 @@ internal static class SettingsKeys
     /// <summary>Returns the section that a key marks as replaced; null for any other key.</summary>
     public static string? FindReplacedSection(string key) =>
         key.EndsWith(ReplaceSuffix, StringComparison.OrdinalIgnoreCase) ? key[..^ReplaceSuffix.Length] : null;
+
+    /// <summary>Returns the sections that contain a key, from the top down, and at last the key itself.</summary>
+    public static IEnumerable<string> GetPath(string key) =>
+        Enumerable.Range(0, key.Length + 1).Where(end => end == key.Length || key[end] == ':').Select(end => key[..end]);
+
+    /// <remarks>The options of logging accept any other value, and the loggers throw only when they use it.</remarks>
+    private static bool IsLogLevel(string key) =>
+        key.Split(':') is [_, .., var parent, var category] and { Length: 3 or 4 }
+        && Comparer.Equals(parent, "LogLevel") && category.AsSpan().Count('*') <= 1;
 
     private static bool IsBadSection(string section) => section is [] or [' ', ..] or [.., ' '];
 }

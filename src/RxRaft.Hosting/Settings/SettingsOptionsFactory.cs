@@ -31,6 +31,9 @@ internal sealed class SettingsOptionsFactory<[DynamicallyAccessedMembers(Dynamic
 
     public T Create(string name)
     {
+        // The setup of other options is reading these. Both are valid or invalid together.
+        if (settings.IsBinding) return factory.Create(name);
+
         var state = settings.Current ?? SettingsState.Empty;
         var create = () => CreateFromVisibleValues(name);
         var latest = settings.Bind(state.Values, create);

@@ -19,6 +19,9 @@ internal sealed class SettingsProvider(string[] sections) : ConfigurationProvide
     /// <summary>The part of the settings that this process takes. Null until they are loaded.</summary>
     public SettingsState? Current => current?.State;
 
+    /// <summary>Whether the calling thread is within <see cref="Bind"/>.</summary>
+    public bool IsBinding => pinned?.Owner == this;
+
     public IConfigurationProvider Build(IConfigurationBuilder builder)
     {
         root = builder as IConfigurationRoot;
@@ -63,6 +66,21 @@ internal sealed class SettingsProvider(string[] sections) : ConfigurationProvide
         }
     }
 
+    /// <summary>Creates something that is kept, and so must not see the values of a trial that this thread is making.</summary>
+    public static T RunOutsideBinding<T>(Func<T> create)
+    {
+        var outer = pinned;
+        pinned = null;
+        try
+        {
+            return create();
+        }
+        finally
+        {
+            pinned = outer;
+        }
+    }
+
     /// <summary>Goes back in the history until the options accept the values. At last it tries them without any.</summary>
     /// <param name="readSections">What the binding of the current values has read.</param>
     /// <returns>Also the values that have ended their validity. Null if they accept none.</returns>
@@ -98,8 +116,7 @@ internal sealed class SettingsProvider(string[] sections) : ConfigurationProvide
     {
         var view = Read(parentPath);
         var prefix = parentPath is null ? "" : parentPath + ConfigurationPath.KeyDelimiter;
-        return view.Values.Keys
-            .Where(key => key.StartsWith(prefix, StringComparison.OrdinalIgnoreCase))
+        return view.FindKeys(prefix)
             .Select(key => SettingsKeys.GetTopSection(key[prefix.Length..]))
             .Concat(parentPath is not null && view.HidesChildrenOf(parentPath) ? [] : earlierKeys)
             .Order(ConfigurationKeyComparer.Instance);
@@ -130,6 +147,15 @@ internal sealed class SettingsProvider(string[] sections) : ConfigurationProvide
         private readonly string[] replaced = [.. all.Keys.Select(SettingsKeys.FindReplacedSection).OfType<string>()];
 
         public SettingValues Values { get; } = all.RemoveRange(all.Keys.Where(key => SettingsKeys.FindReplacedSection(key) is not null));
+
+        private string[] Keys => field ??= [.. Values.Keys];
+
+        /// <remarks>A binder asks for the children of each key, so a scan would take quadratic time.</remarks>
+        public IEnumerable<string> FindKeys(string prefix)
+        {
+            var index = System.Array.BinarySearch(Keys, prefix, SettingsKeys.Comparer);
+            return Keys.Skip(index < 0 ? ~index : index).TakeWhile(key => key.StartsWith(prefix, StringComparison.OrdinalIgnoreCase));
+        }
 
         public bool HidesChildrenOf(string path) => replaced.Any(section => SettingsKeys.IsInSection(path, section));
 

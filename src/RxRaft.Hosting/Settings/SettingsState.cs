@@ -55,6 +55,12 @@ internal sealed record SettingsState(long Revision, SettingValues Values)
 /// <param name="Replaced">Each key that it has changed, with the value before.</param>
 internal sealed record SettingsRevision(long Number, DateTimeOffset Date, string Author, ImmutableList<Setting> Replaced)
 {
+    /// <summary>Whether the keys of some of its sections were forgotten.</summary>
+    public bool IsPartial { get; init; }
+
+    public IEnumerable<string> GetTopSections() =>
+        Replaced.Select(old => SettingsKeys.GetTopSection(old.Key)).Distinct(SettingsKeys.Comparer);
+
     public bool Touches(string section) => Replaced.Exists(old => SettingsKeys.IsInSection(old.Key, section));
 }
 

@@ -8,8 +8,11 @@ namespace RxRaft.Hosting;
 /// <summary>A replicated dictionary with compare-and-set, and a bounded history.</summary>
 internal sealed class SettingsStateMachine : JsonStateMachine<SettingsState, SettingsCommand, SettingsResult>
 {
-    /// <summary>Holds for the values, and again for the history. Both fit into one frame even if JSON escapes every character.</summary>
-    public const int MaxTotalLength = 256 << 10;
+    /// <summary>All values fit into one command, and with the history into one frame, even if JSON escapes every character.</summary>
+    public const int MaxTotalLength = 128 << 10, MaxHistoryLength = 256 << 10;
+
+    /// <summary>Limits the time that one change takes in <c>Apply</c>, and in the binders of all processes.</summary>
+    public const int MaxKeys = 4_096;
 
     public const int MaxRevisions = 100, MaxRejections = 20, MaxProcessesPerRejection = 5;
 
@@ -49,28 +52,46 @@ internal sealed class SettingsStateMachine : JsonStateMachine<SettingsState, Set
         if (change.Conditions.Find(expected => state.Values.GetValueOrDefault(expected.Key) != expected.Value) is { } failed)
             return (state, new(SettingsOutcome.ConditionFailed, $"'{failed.Key}' does not have the expected value: nothing was changed"));
 
-        return Commit(state, change.Writes.Aggregate(state.Values, Write), change.Author, context);
+        return Commit(state, Write(state.Values, change.Writes), change.Author, change.CheckedRevision, context);
     }
 
-    private static SettingValues Write(SettingValues values, Setting write) => write.Value is null
-        ? values.RemoveRange(values.Keys.Where(key => SettingsKeys.IsInSection(key, write.Key)))
-        : values.SetItem(write.Key, write.Value);
+    /// <remarks>It begins with the last write, so that any number of removals needs only one pass over the keys.</remarks>
+    private static SettingValues Write(SettingValues values, ImmutableList<Setting> writes)
+    {
+        var removed = new System.Collections.Generic.HashSet<string>(SettingsKeys.Comparer);
+        var written = new Dictionary<string, string>(SettingsKeys.Comparer);
+        foreach (var (key, value) in writes.Reverse())
+        {
+            if (value is null) removed.Add(key);
+            else if (!IsRemoved(key)) written.TryAdd(key, value);
+        }
+
+        return values.RemoveRange(values.Keys.Where(IsRemoved)).SetItems(written);
+
+        bool IsRemoved(string key) => removed.Count > 0 && SettingsKeys.GetPath(key).Any(removed.Contains);
+    }
 
     private static (SettingsState, SettingsResult) Undo(SettingsState state, SettingsCommand.Undo undo, ApplyContext context)
     {
         var (change, _, after) = state.WalkBack().FirstOrDefault(step => step.Change.Number == undo.Revision);
         if (change is null) return Refuse($"The history has no revision {undo.Revision}: name one that it shows");
+        if (change.IsPartial) return Refuse($"The history has only a part of revision {undo.Revision}: set its keys instead");
         if (change.Replaced.Find(old => state.Values.GetValueOrDefault(old.Key) != after.GetValueOrDefault(old.Key)) is { } later)
             return Refuse($"'{later.Key}' was changed again after revision {undo.Revision}: undo that change first, or set the key");
 
-        return Commit(state, SettingsState.Overwrite(state.Values, change.Replaced), undo.Author, context);
+        return Commit(state, SettingsState.Overwrite(state.Values, change.Replaced), undo.Author, undo.CheckedRevision, context);
 
         (SettingsState, SettingsResult) Refuse(FormattableString reason) =>
             (state, new(SettingsOutcome.ConditionFailed, FormattableString.Invariant(reason)));
     }
 
-    private static (SettingsState, SettingsResult) Commit(SettingsState state, SettingValues values, string author, ApplyContext context)
+    private static (SettingsState, SettingsResult) Commit(
+        SettingsState state, SettingValues values, string author, long checkedRevision, ApplyContext context)
     {
+        if (values.Count > MaxKeys)
+            return (state, new(SettingsOutcome.Invalid, TextFormat.Invariant(
+                $"There would be {values.Count} settings, but the limit is {MaxKeys}: keep larger data in a state machine")));
+
         var length = values.Sum(setting => setting.Key.Length + setting.Value.Length);
         if (length > MaxTotalLength)
             return (state, new(SettingsOutcome.Invalid, TextFormat.Invariant(
@@ -81,39 +102,47 @@ internal sealed class SettingsStateMachine : JsonStateMachine<SettingsState, Set
 
         var replaced = keys.Select(key => new Setting(key, state.Values.GetValueOrDefault(key)));
         var change = new SettingsRevision(state.Revision + 1, context.WallClock, ForeignNames.Clean(author), [.. replaced]);
+        var sections = change.GetTopSections().ToHashSet(SettingsKeys.Comparer);
+        if (state.History.Exists(other => other.Number > checkedRevision && sections.Overlaps(other.GetTopSections())))
+            return (state, new(SettingsOutcome.Outdated));
+
+        var rejected = state.Rejections.ConvertAll(rejection => SettingsKeys.GetTopSection(rejection.Key));
         var changed = new SettingsState(change.Number, values)
         {
-            History = Shorten(state.History.Add(change)),
-            Rejections = state.Rejections.RemoveAll(rejection => change.Touches(SettingsKeys.GetTopSection(rejection.Key))),
+            History = Shorten(state.History, room: MaxHistoryLength - Measure(change), rejected).Add(change),
+            Rejections = state.Rejections.RemoveAll(rejection => sections.Contains(SettingsKeys.GetTopSection(rejection.Key))),
         };
         return (changed, new(SettingsOutcome.Applied));
     }
 
-    /// <summary>Forgets old changes of the section that takes the most room, so that a busy section does not erase the others.</summary>
-    /// <remarks>The history has the last valid values of options, so a mistake must stay in it until it is corrected.</remarks>
-    private static ImmutableList<SettingsRevision> Shorten(ImmutableList<SettingsRevision> history)
+    /// <summary>Makes room for a change. The largest section loses its oldest one, so a busy section does not erase the others.</summary>
+    /// <param name="rejected">The top sections with a mistake. Their history has the last valid values of some options.</param>
+    private static ImmutableList<SettingsRevision> Shorten(ImmutableList<SettingsRevision> history, int room, IEnumerable<string> rejected)
     {
-        while (history.Count > MaxRevisions || history.Sum(Measure) > MaxTotalLength)
+        while (history.Count >= MaxRevisions || (!history.IsEmpty && history.Sum(Measure) > room))
         {
-            Func<SettingsRevision, int> getWeight = history.Count > MaxRevisions ? _ => 1 : Measure;
-            var largest = history.SelectMany(GetSections, (change, section) => (Section: section, Weight: getWeight(change)))
+            Func<SettingsRevision, int> getWeight = history.Count >= MaxRevisions ? _ => 1 : Measure;
+            var largest = history.Select(change => (Change: change, Weight: getWeight(change)))
+                .SelectMany(entry => entry.Change.GetTopSections(), (entry, section) => (Section: section, entry.Weight))
                 .GroupBy(entry => entry.Section, SettingsKeys.Comparer).MaxBy(section => section.Sum(entry => entry.Weight))!.Key;
-            history = history.RemoveAt(FindFirstToForget(history, history.FindIndex(change => change.Touches(largest))));
+            var kept = rejected.Except([largest], SettingsKeys.Comparer).ToList();
+            history = Forget(history, history.FindIndex(change => change.Touches(largest)), kept);
         }
 
         return history;
     }
 
-    /// <summary>A change of several sections can go only after the older changes of all of them.</summary>
-    private static int FindFirstToForget(ImmutableList<SettingsRevision> history, int index)
+    /// <summary>Forgets a change, except in the kept sections. If its other sections have older changes, one of those goes first.</summary>
+    private static ImmutableList<SettingsRevision> Forget(ImmutableList<SettingsRevision> history, int index, List<string> kept)
     {
-        var sections = GetSections(history[index]).ToList();
-        var first = history.FindIndex(change => sections.Exists(change.Touches));
-        return first == index ? index : FindFirstToForget(history, first);
-    }
+        var change = history[index];
+        var sections = change.GetTopSections().Except(kept, SettingsKeys.Comparer).ToHashSet(SettingsKeys.Comparer);
+        var first = history.FindIndex(other => sections.Overlaps(other.GetTopSections()));
+        if (first < index) return Forget(history, first, kept);
 
-    private static IEnumerable<string> GetSections(SettingsRevision change) =>
-        change.Replaced.Select(old => SettingsKeys.GetTopSection(old.Key)).Distinct(SettingsKeys.Comparer);
+        var rest = change.Replaced.RemoveAll(old => sections.Contains(SettingsKeys.GetTopSection(old.Key)));
+        return rest.IsEmpty ? history.RemoveAt(index) : history.SetItem(index, change with { Replaced = rest, IsPartial = true });
+    }
 
     private static int Measure(SettingsRevision change) =>
         change.Replaced.Sum(old => OverheadPerKey + old.Key.Length + (old.Value?.Length ?? 0));

@@ -24,18 +24,23 @@ internal sealed class SettingsValidator(IServiceProvider services, IServiceColle
     /// <summary>The top sections that each of the options has read so far. A change elsewhere cannot make them invalid.</summary>
     private readonly ConcurrentDictionary<(Type Type, string Name), IReadOnlySet<string>> readSections = [];
 
-    /// <summary>Says which key of a command makes valid options invalid; null if none does.</summary>
+    /// <summary>Says which key of a command makes options invalid; null if none does.</summary>
     public string? FindProblem(SettingsState state, SettingsCommand command)
     {
-        var before = provider.Select(state).Values;
+        var own = provider.Select(state);
+        var before = own.Values;
         var after = provider.Select(SettingsStateMachine.Instance.Apply(state, command, context: default).State).Values;
         var keys = SettingsState.FindChangedKeys(before, after);
         foreach (var options in FindAffectedOptions(keys))
         {
             var trial = Bind(options, after);
-            if (trial.Failure is not { } failure || Bind(options, before).Failure is not null) continue;
+            if (trial.Failure is null || FindValidValues(options, own) is not { } valid) continue;
 
-            var key = FindCause(options, before, after, trial.ReadSections) ?? keys[0];
+            // Options that are invalid already must not refuse a change of another key, nor a part of their correction.
+            var changed = SettingsState.Overwrite(valid, keys.Select(key => new Setting(key, after.GetValueOrDefault(key))));
+            if ((valid == before ? trial : Bind(options, changed)).Failure is not { } failure) continue;
+
+            var key = FindCause(options, valid, changed, trial.ReadSections) ?? keys[0];
             return $"'{key}' would be invalid for {options}, so nothing was changed: {failure.Message}";
         }
 
@@ -79,6 +84,13 @@ internal sealed class SettingsValidator(IServiceProvider services, IServiceColle
         IReadOnlySet<string> Extend(IReadOnlySet<string> known) => known.Concat(binding.ReadSections).ToHashSet(SettingsKeys.Comparer);
     }
 
+    /// <summary>Returns the values that the options have in this state; null if they accept none.</summary>
+    private SettingValues? FindValidValues(BoundOptions options, SettingsState state)
+    {
+        var latest = Bind(options, state.Values);
+        return latest.Failure is null ? state.Values : provider.BindLastValid(state, latest.ReadSections, options.Create)?.Valid;
+    }
+
     /// <summary>Returns the changed key without which the values would be valid, or else the first that the options may read.</summary>
     private string? FindCause(BoundOptions options, SettingValues valid, SettingValues invalid, IReadOnlySet<string> sections)
     {
@@ -89,7 +101,6 @@ internal sealed class SettingsValidator(IServiceProvider services, IServiceColle
             provider.Bind(SettingsState.Overwrite(invalid, [new(key, valid.GetValueOrDefault(key))]), options.Create).Failure is null;
     }
 
-    /// <remarks>The options can be created until the enumeration ends.</remarks>
     private IEnumerable<BoundOptions> FindAffectedOptions(List<string> changedKeys)
     {
         if (changedKeys is []) yield break;
@@ -105,8 +116,15 @@ internal sealed class SettingsValidator(IServiceProvider services, IServiceColle
             if (FindFactory(scope.ServiceProvider, type) is not { } factory) continue;
 
             foreach (var name in factory.BoundNames.Where(name => readSections.GetValueOrDefault((type, name))?.Overlaps(sections) ?? true))
-                yield return new(type, name, () => factory.CreateFromVisibleValues(name));
+                yield return new(type, name, () => CreateInOwnScope(type, name));
         }
+    }
+
+    /// <remarks>Scoped services, such as snapshots of other options, must not keep the values of an earlier trial.</remarks>
+    private object CreateInOwnScope(Type type, string name)
+    {
+        using var scope = services.CreateScope();
+        return ((ISettingsOptionsFactory)scope.ServiceProvider.GetRequiredService(GetFactoryType(type))).CreateFromVisibleValues(name);
     }
 
     /// <returns>Null if the application has a factory of its own for the type, or the services of its setup cannot be created.</returns>

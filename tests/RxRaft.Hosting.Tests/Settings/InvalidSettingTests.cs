@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using System.Linq;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -82,6 +83,7 @@ public sealed class InvalidSettingTests : IDisposable
 
         var node = Cluster.Nodes.Follower;
         Assert.Equal((5, HealthStatus.Degraded), (Cluster.Read<OrderLimits>(node).MaxItems, Cluster.GetHealth(node).Status));
+        Assert.Throws<ArgumentException>(() => Cluster.Set("Limits:MaxPrice", Typo));
         Cluster.Set("Limits:MaxPrice", "99");
         Cluster.Set(MaxItems, "1000");
         Assert.Equal((1000, HealthStatus.Healthy), (Cluster.Read<OrderLimits>(node).MaxItems, Cluster.GetHealth(node).Status));
@@ -123,19 +125,63 @@ public sealed class InvalidSettingTests : IDisposable
         Assert.Equal(HealthStatus.Healthy, Cluster.GetHealth(Cluster.Nodes.Leader).Status);
     }
 
+    [Theory]
+    [InlineData(false), InlineData(true)]
+    public void Rule_between_two_types_of_options_is_tried_with_the_new_values_of_both(bool usesFactory)
+    {
+        cluster = new(services =>
+        {
+            OrderLimits.Bind(services);
+            services.AddOptions<OrderLimits.Uplink>().BindConfiguration("Uplink")
+                .Validate<IOptionsFactory<OrderLimits>, IOptionsMonitor<OrderLimits>>((uplink, factory, monitor) =>
+                    uplink.Port > (usesFactory ? factory.Create(Options.DefaultName) : monitor.CurrentValue).MaxItems);
+        });
+
+        Cluster.Change(new SettingsChange().Set(MaxItems, "1").Set("Uplink:Port", "2"));
+
+        Assert.StartsWith($"'{MaxItems}'", Assert.Throws<ArgumentException>(() => Cluster.Set(MaxItems, "3")).Message);
+    }
+
     [Fact]
-    public void Trial_of_a_change_is_seen_by_no_other_options()
+    public void Trial_of_a_change_leaves_its_values_in_no_other_options()
     {
         cluster = new(services =>
         {
             OrderLimits.Bind(services);
             services.AddOptions<OrderLimits.Uplink>().BindConfiguration("Limits:Uplink")
-                .Validate<IOptionsMonitor<OrderLimits>>((uplink, limits) => limits.CurrentValue.MaxItems > 0 && uplink.Port > 0);
+                .Validate<IOptionsMonitor<OrderLimits>, IOptions<OrderLimits>>((uplink, latest, first) =>
+                    latest.CurrentValue.MaxItems * first.Value.MaxItems * uplink.Port > 0);
         });
 
         Assert.Throws<ArgumentException>(() => Cluster.Change(new SettingsChange().Set(MaxItems, "7").Set("Limits:Uplink:Port", "0")));
 
         Assert.Equal(5, Cluster.Read<OrderLimits>(Cluster.Nodes.Leader).MaxItems);
+        Assert.Equal(5, Cluster.Nodes.Use(Cluster.Nodes.Leader, (IOptions<OrderLimits> first) => first.Value.MaxItems));
+    }
+
+    [Fact]
+    public void Second_of_two_concurrent_changes_is_refused_if_they_do_not_fit_together()
+    {
+        cluster = new(services =>
+            services.AddOptions<OrderLimits>().BindConfiguration("Limits").Validate(limits => limits.MaxItems < limits.MaxPrice));
+        var nodes = Cluster.Nodes;
+
+        var first = nodes.Use(nodes.Leader, (RaftSettings all) => all.SetAsync(MaxItems, "40"));
+        var second = nodes.Use(nodes.Follower, (RaftSettings all) => all.SetAsync("Limits:MaxPrice", "30"));
+        nodes.Advance(1);
+
+        Assert.IsType<ArgumentException>(Assert.Single([first, second], change => change.IsFaulted).Exception!.InnerException);
+        Assert.Single(Cluster.State.Values);
+    }
+
+    [Theory]
+    [InlineData(false), InlineData(true)]
+    public void Bad_item_of_a_collection_is_refused_only_with_a_strict_binder(bool isStrict)
+    {
+        cluster = new(services => services.AddOptions<Dictionary<string, int>>()
+            .BindConfiguration("PerTenant", binder => binder.ErrorOnUnknownConfiguration = isStrict));
+
+        Assert.Equal(isStrict, Record.Exception(() => Cluster.Set("PerTenant:acme", Typo)) is ArgumentException);
     }
 
     [Fact]

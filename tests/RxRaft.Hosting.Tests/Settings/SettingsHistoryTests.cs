@@ -70,10 +70,39 @@ public sealed class SettingsHistoryTests
     }
 
     [Fact]
+    public void Mistake_stays_in_the_history_although_its_change_has_also_set_a_busy_section()
+    {
+        Apply(new SettingsChange().Set("Quiet", "typo").Set("Busy", "x").Command);
+        Apply(new SettingsCommand.Reject(state.Revision, "Options", "Quiet", "web"));
+
+        for (var i = 0; i < 300; i++) Set("Busy", $"{i}");
+
+        Assert.Equal([new("Quiet", Value: null)], state.History[0].Replaced);
+        Assert.Contains("only a part", Undo(1).Reason, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Largest_change_can_be_undone()
+    {
+        Apply(CreateChange("a"));
+        var before = state.Values;
+
+        Apply(new SettingsCommand.Change([], [.. before.Keys.Select(key => new Setting(key, Value: null)), .. CreateChange("b").Writes]));
+        Undo(2);
+
+        Assert.Equal(SettingsStateMachine.MaxKeys, before.Count);
+        Assert.Equal(before, state.Values);
+        Assert.Contains("the limit is 4096", Apply(new SettingsChange().Set("x", "").Command).Reason, StringComparison.Ordinal);
+
+        static SettingsCommand.Change CreateChange(string prefix) =>
+            new([], [.. Enumerable.Range(0, SettingsStateMachine.MaxKeys).Select(i => new Setting($"{prefix}{i}".PadRight(31, '-'), ""))]);
+    }
+
+    [Fact]
     public void Largest_state_fits_into_a_frame()
     {
         foreach (var letter in "äöü")
-            for (var key = 0; key < 16; key++) Set($"K{key}", new(letter, 16_380));
+            for (var key = 0; key < 8; key++) Set($"K{key}", new(letter, 16_380));
         for (var report = 0; report < 500; report++)
             Apply(new SettingsCommand.Reject(state.Revision, Pad(0), $"K{report / 10}".PadRight(256, '+'), Pad(report)));
 

@@ -92,7 +92,7 @@ public sealed class SettingsLibraryTests : IDisposable
 
     [Theory]
     [InlineData(true), InlineData(false)]
-    public void Derived_options_follow_each_change_only_through_the_factory(bool usesFactory)
+    public void Derived_options_follow_each_change(bool usesFactory)
     {
         var client = cluster.AddClient("web", (services, _) =>
         {
@@ -105,7 +105,7 @@ public sealed class SettingsLibraryTests : IDisposable
 
         var ports = Enumerable.Range(1, 4).Select(SetAndRead).ToList();
 
-        Assert.Equal(usesFactory, ports.SequenceEqual([1, 2, 3, 4]));
+        Assert.Equal([1, 2, 3, 4], ports);
         int SetAndRead(int value)
         {
             cluster.Set("Limits:MaxItems", $"{value}");

@@ -14,6 +14,8 @@ public sealed class SettingsRuleTests
     [InlineData("Limits: Max")]
     [InlineData("kestrel:Endpoints:Http:Url")]
     [InlineData("RaftSettings:Ignore")]
+    [InlineData("Logging:Console:FormatterName")]
+    [InlineData("Logging:LogLevel:*Shop*")]
     [InlineData("Größe")]
     public void Invalid_key_is_refused_by_the_caller_and_by_the_cluster(string key)
     {

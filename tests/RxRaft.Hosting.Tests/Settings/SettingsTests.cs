@@ -140,11 +140,11 @@ public abstract class SettingsTests : IDisposable
     [Fact]
     public void Change_above_the_total_limit_changes_nothing()
     {
-        var large = Enumerable.Range(0, 16).Aggregate(new SettingsChange(), (change, i) => change.Set($"K{i}", new('x', 16 << 10)));
+        var large = Enumerable.Range(0, 8).Aggregate(new SettingsChange(), (change, i) => change.Set($"K{i}", new('x', 16 << 10)));
 
         var failure = Assert.Throws<ArgumentException>(() => Change(large));
 
-        Assert.Contains("the limit is 262144", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("the limit is 131072", failure.Message, StringComparison.Ordinal);
         Assert.Empty(test.Call(process, (RaftSettings settings) => settings.ReadAsync()));
     }
 
