@@ -125,11 +125,13 @@ internal sealed class RaftHost(
     {
         await StopOnceAsync(async running =>
         {
-            var hasOverdueWork = running.Node.Runtime.LeaderWork.LongestStoppingTime >= options.Value.LeadershipTransferTimeout;
+            // The margin is for the timer of that timeout, which may be a little ahead of the node's clock.
+            var work = running.Node.Runtime.LeaderWork;
+            var hasOverdueWork = work.LongestStoppingTime >= 0.9 * options.Value.LeadershipTransferTimeout;
             var isShortWait = cancellationToken.IsCancellationRequested || hasOverdueWork || running.Node.State.StateMachine.Stall.IsSome;
             using var shortWait = isShortWait ? new CancellationTokenSource(MinStopTime, Time) : null;
             if (await running.StopAsync(shortWait?.Token ?? cancellationToken).ConfigureAwait(false)) logger.NodeStopped(running.Node.Id);
-            else if (hasOverdueWork) logger.NodeStoppedBeforeItsWork(running.Node.Id);
+            else if (work.LongestStoppingTime > TimeSpan.Zero) logger.NodeStoppedBeforeItsWork(running.Node.Id);
             else logger.NodeStopTimedOut(running.Node.Id);
         }, cancellationToken).ConfigureAwait(false);
         if (cancellationToken.IsCancellationRequested) await shutdownTimeout.CancelAsync().ConfigureAwait(false);

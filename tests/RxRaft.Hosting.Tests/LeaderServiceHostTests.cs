@@ -102,7 +102,7 @@ public sealed class LeaderServiceHostTests
 
         var messages = hosts.GetLogRecords().Select(record => record.Message).ToList();
         Assert.Contains(messages, message => message.StartsWith("NeverReturns did not return within", StringComparison.Ordinal));
-        Assert.Contains(messages, message => message.StartsWith("S1 did not stop in time", StringComparison.Ordinal));
+        Assert.Contains(messages, message => message.StartsWith("S1 has stopped without waiting longer", StringComparison.Ordinal));
         Assert.True(hosts.GetService<RaftNode>().Completion.IsCompleted);
         await ((IAsyncDisposable)hosts.First).DisposeAsync().AsTask().WaitAsync(TestHosts.MaxWait);
     }

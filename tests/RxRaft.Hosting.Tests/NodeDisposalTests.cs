@@ -134,6 +134,7 @@ public sealed class NodeDisposalTests
 
     private static void AssertStoppedInTime(TestHosts hosts) => Assert.DoesNotContain(hosts.GetLogRecords(),
         record => record.Message.Contains("did not stop in time", StringComparison.Ordinal)
+            || record.Message.Contains("has stopped without waiting", StringComparison.Ordinal)
             || record.Message.Contains("did not return within", StringComparison.Ordinal));
 
     private sealed class DisposesNode(RaftNode node) : ILeaderService
