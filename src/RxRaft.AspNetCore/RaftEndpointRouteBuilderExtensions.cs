@@ -89,6 +89,8 @@ public static class RaftEndpointRouteBuilderExtensions
             .Describe("TakeRaftSnapshot", "Takes a snapshot at this node, which shortens its log.", 409, 504);
         restricted.MapPut("confirmation", endpoints.ConfirmRestore)
             .Describe("ConfirmRaftRestore", "Lets a restored cluster serve before a majority of its peers has joined.", 409, 504);
+        restricted.MapPut("upgrade", endpoints.FinishUpgrade)
+            .Describe("FinishRaftUpgrade", "Activates the feature levels and parts that a limit holds back.", 409, 504);
         restricted.MapPut("outbox", endpoints.StartOutbox)
             .Describe("StartRaftOutbox", "Starts the outbox of a cluster that was restored under another name.", 409, 504);
         restricted.MapGet("backup", endpoints.DownloadBackup).WithName("DownloadRaftBackup")

@@ -70,6 +70,8 @@ internal sealed class RaftEndpoints(RaftOperations operations)
 
     public Task<IResult> ConfirmRestore(CancellationToken aborted) => GetStatusAfter(operations.ConfirmRestoreAsync(aborted), aborted);
 
+    public Task<IResult> FinishUpgrade(CancellationToken aborted) => GetStatusAfter(operations.FinishUpgradeAsync(aborted), aborted);
+
     public Task<IResult> StartOutbox(CancellationToken aborted) => GetStatusAfter(operations.StartOutboxAsync(aborted), aborted);
 
     public async Task<IResult> DownloadBackup(string? stale, HttpResponse response, CancellationToken aborted)

@@ -24,7 +24,8 @@ public static class RemoteClient
         RemoteClientOptions options, RaftPart<TState, TCommand, TResult> part)
     {
         var wirePart = Encode(part);
-        return new(new RequestSender(Validate(options), ClientVersion.Of(NoStateMachine.Instance)) { Part = wirePart }, part.StateMachine);
+        var version = ClientVersion.Of(NoStateMachine.Instance) with { Parts = [part.Support] };
+        return new(new RequestSender(Validate(options), version) { Part = wirePart }, part.StateMachine);
     }
 
     /// <summary>Creates a client of a part, on the connections of another client.</summary>

@@ -14,16 +14,13 @@ public static class Raft
     /// <param name="settings">Must be valid, see <see cref="ProtocolSettings.FindProblems()"/>.</param>
     /// <param name="recovered">The state from storage; <see cref="PersistentState.Empty"/> if the storage is new.</param>
     /// <param name="startId">A random number, different at each start of each node. Disk ids and cluster identities come from it.</param>
-    /// <param name="maxFeatureLevel">The highest feature level that the node's state machine supports.</param>
     /// <param name="address">Where other nodes can reach this one; null if that is unknown.</param>
     /// <param name="maxLibraryLevel">The highest library level of the node. A higher one only imitates a later version.</param>
-    /// <param name="parts">The parts of the node, each with its highest feature level. By default none.</param>
-    /// <param name="hasOnlyParts">Whether it has parts, but no main state machine.</param>
+    /// <param name="parts">All state machines of the node. By default a main one at level 1.</param>
     /// <exception cref="InvariantViolationException">The library level of the log is too high, or the metadata is missing.</exception>
     public static Transition Boot(
         NodeId self, ClusterConfiguration listedMembers, ProtocolSettings settings, PersistentState recovered, ulong startId,
-        int maxFeatureLevel = 1, string? address = null, int maxLibraryLevel = ClusterMetadata.MaxLibraryLevel,
-        IReadOnlyList<PartLevel>? parts = null, bool hasOnlyParts = false)
+        string? address = null, int maxLibraryLevel = ClusterMetadata.MaxLibraryLevel, IReadOnlyList<PartSupport>? parts = null)
     {
         Require(recovered.Log.Configuration.Metadata.LibraryLevel <= maxLibraryLevel,
             "a node understands the library level of its log; this one needs a newer version of RxRaft");
@@ -33,7 +30,7 @@ public static class Raft
         var stored = Recover(self, listedMembers, settings, recovered, newDisk: new(startId));
         var started = stored.ResetElectionDeadline() with { CommitIndex = stored.Snapshot.LastIncluded.Index };
         return ReportStart(started)
-            .Then(now => Identification.OnStart(now, startId, maxLibraryLevel, maxFeatureLevel, parts ?? [], hasOnlyParts, address))
+            .Then(now => Identification.OnStart(now, startId, maxLibraryLevel, parts ?? NodeInfo.DefaultParts, address))
             .WithDerivedEffects(before: stored);            // writes the new start, and restores the snapshot
     }
 
@@ -110,6 +107,9 @@ public static class Raft
         Input.Bootstrap(var request) => Bootstrap.OnBootstrap(state, request),
         Input.TrustStorage(var request) => RestoredStorage.OnTrustStorage(state, request),
         Input.EndPause(var request, var pause) => Membership.OnEndPause(state, request, pause),
+        Input.FinishUpgrade(var request) => Upgrades.OnFinishUpgrade(state, request),
+        Input.UpgradeTried trial => Upgrades.OnUpgradeTried(state, trial),
+        Input.PartRequested(var part) => Upgrades.OnPartRequested(state, part),
         Input.TakeSnapshot(var request) => SnapshotRequests.OnTakeSnapshot(state, request),
         Input.ForeignPeerFound(var peer) => Identification.OnForeignPeerFound(state, peer),
         Input.ReachabilityChanged(var unreachable) =>

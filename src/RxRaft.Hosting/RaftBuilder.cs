@@ -70,14 +70,8 @@ public sealed class RaftBuilder<TState, TCommand, TResult> : RaftBuilder
         TItem, [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(
         Func<TState, Outbox<TItem>?> pending, Func<string, TCommand> done) where THandler : class, IOutboxHandler<TItem>
     {
-        ArgumentNullException.ThrowIfNull(pending);
-        ArgumentNullException.ThrowIfNull(done);
-        Services.AddSingleton(new HandledOutbox(typeof(Outbox<TItem>), state => pending((TState)state!)));
-        Services.TryAddScoped<THandler>();
-        Services.AddSingleton<OutboxFactory>((node, settings, reports, host) => new OutboxRunner<TState, TCommand, TResult, TItem>(
-            (RaftNode<TState, TCommand, TResult>)node, pending, done, host.HandleAsync<TItem, THandler>,
-            settings, reports, host.LogFailure));
-        return AddLeaderService<OutboxService>();
+        new RaftPartBuilder<TState, TCommand, TResult>(this, PartLevel.Main).AddOutbox<TItem, THandler>(pending, done);
+        return this;
     }
 
     /// <inheritdoc cref="RaftBuilder.AddLeaderService{T}"/>

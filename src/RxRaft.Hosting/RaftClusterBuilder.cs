@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace RxRaft.Hosting;
@@ -12,4 +13,7 @@ public class RaftClusterBuilder
 
     /// <summary>Returns the connections of the remote client. Null at a node.</summary>
     internal Func<IServiceProvider, Client.RequestSender>? GetSender { get; init; }
+
+    /// <summary>Return the parts of the remote client, which it names when it connects.</summary>
+    internal List<Func<IServiceProvider, RaftPart>> ClientParts { get; } = [];
 }

@@ -26,9 +26,24 @@ public static class RaftPartExtensions
         return builder.AddPart(_ => part);
     }
 
+    /// <summary>Adds a part with the handlers of its outboxes.</summary>
+    /// <param name="builder">From <c>AddRaft</c>. A client needs no handlers.</param>
+    /// <param name="part">Every node must add it.</param>
+    /// <param name="configure">Called at once. It must add each outbox of the part's state.</param>
+    /// <inheritdoc cref="AddPart{B,S,C,R}(B, RaftPart{S,C,R})" path="/*[not(self::param)]"/>
+    public static TBuilder AddPart<TBuilder, TState, TCommand, TResult>(
+        this TBuilder builder, RaftPart<TState, TCommand, TResult> part, Action<RaftPartBuilder<TState, TCommand, TResult>> configure)
+        where TBuilder : RaftBuilder
+    {
+        ArgumentNullException.ThrowIfNull(configure);
+        builder.AddPart(part);
+        configure(new(builder, part.Name));
+        return builder;
+    }
+
     /// <summary>Adds a part that is created from other services.</summary>
     /// <param name="builder">From <c>AddRaft</c> or <c>AddRaftClient</c>.</param>
-    /// <param name="createPart">Called once, before the node starts or the client of the part is first used.</param>
+    /// <param name="createPart">Called once, before the node starts or the client connects.</param>
     /// <inheritdoc cref="AddPart{B,S,C,R}(B, RaftPart{S,C,R})" path="/*[not(self::param)]"/>
     public static TBuilder AddPart<TBuilder, TState, TCommand, TResult>(
         this TBuilder builder, Func<IServiceProvider, RaftPart<TState, TCommand, TResult>> createPart)
@@ -46,6 +61,7 @@ public static class RaftPartExtensions
         services.TryAddSingleton(provider => new RaftProcess(provider.GetRequiredService<IProcessEnvironment>()));
         if (builder.GetSender is { } getSender)
         {
+            builder.ClientParts.Add(GetPart);
             ClientRegistration.Add(services, provider => RemoteClient.ForPart(getSender(provider), GetPart(provider)));
             return builder;
         }

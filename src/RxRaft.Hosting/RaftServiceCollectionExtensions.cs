@@ -107,8 +107,12 @@ public static class RaftServiceCollectionExtensions
         ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(configure);
         ArgumentNullException.ThrowIfNull(stateMachine);
-        ClientRegistration.AddConfigured(services, stateMachine, configure);
-        return new(services) { GetSender = provider => provider.GetRequiredService<RemoteClient<TState, TCommand, TResult>>().Sender };
+        var builder = new RaftClusterBuilder(services)
+        {
+            GetSender = provider => provider.GetRequiredService<RemoteClient<TState, TCommand, TResult>>().Sender,
+        };
+        ClientRegistration.AddConfigured(services, stateMachine, configure, builder.ClientParts);
+        return builder;
     }
 
     /// <summary>Adds a client that uses only parts of a cluster, such as its locks.</summary>
@@ -199,27 +203,28 @@ public static class RaftServiceCollectionExtensions
             provider.GetRequiredService<RaftHost>().NodeStarted.Cast<RaftNode<TState, TCommand, TResult>>());
         ClientRegistration.Add(services, provider => new HostedNodeClient<TState, TCommand, TResult>(
             provider.GetRequiredService<RaftHost>(), provider.GetRequiredService<IOptions<RaftOptions>>().Value));
-        services.AddClientServing<TState, TCommand, TResult>();
+        services.AddSingleton(ServeClients<TState, TCommand, TResult>);
         return new(services);
     }
 
     private static RaftBuilder AddNode(this IServiceCollection services, Action<OptionsBuilder<RaftOptions>> configureOptions)
     {
         services.AddHost(configureOptions, (_, options) => RaftNode.Run(options));
-        services.AddClientServing<Nothing, Nothing, Nothing>();
+        services.AddSingleton(ServeParts);
         return new(services);
     }
 
-    private static void AddClientServing<TState, TCommand, TResult>(this IServiceCollection services) =>
-        services.AddSingleton(provider =>
-        {
-            var queries = provider.GetService<ServedQueries>();
-            var hasParts = provider.GetRequiredService<IServiceProviderIsService>().IsService(typeof(RaftPart));
-            return new ClientServingStarter(IsNeeded: queries is not null || hasParts, Start);
+    private static ClientServingStarter ServeClients<TState, TCommand, TResult>(IServiceProvider provider)
+    {
+        if (provider.GetService<ServedQueries>() is not { } queries) return ServeParts(provider);
 
-            void Start(RaftHost host) => ((RaftNode<TState, TCommand, TResult>)host.Node).ServeClients(
-                host.Resources.Clients, () => host.Resources.Peers.Addresses, queries?.All ?? [], servesMain: queries is not null);
-        });
+        return new(IsNeeded: true, host => ((RaftNode<TState, TCommand, TResult>)host.Node)
+            .ServeClients(host.Resources.Clients, () => host.Resources.Peers.Addresses, queries.All));
+    }
+
+    private static ClientServingStarter ServeParts(IServiceProvider provider) => new(
+        IsNeeded: provider.GetRequiredService<IServiceProviderIsService>().IsService(typeof(RaftPart)),
+        host => new ServedStateMachines(host.Node, host.Resources.Clients, () => host.Resources.Peers.Addresses).Start());
 
     private static void AddHost(
         this IServiceCollection services, Action<OptionsBuilder<RaftOptions>> configureOptions,

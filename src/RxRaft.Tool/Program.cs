@@ -25,7 +25,7 @@ internal static class Program
             BackupCommands.CreateVerify(),
             RecoveryCommands.CreateRestore(),
             ChangeCommands.CreateConfirm(),
-            ChangeCommands.CreateStartOutbox(),
+            ChangeCommands.CreateStartOutbox(), ChangeCommands.CreateFinishUpgrade(),
             RecoveryCommands.CreateRecover(),
             LogCommand.Create(),
             ReplayCommand.Create(),

@@ -12,7 +12,7 @@ internal static class StatusText
 
     public static IEnumerable<string> Format(RaftStatus status) =>
     [
-        $"Cluster {status.Cluster}: {DescribeLeader(status)}, feature level {status.FeatureLevel} (asked S{status.Node.Id})",
+        $"Cluster {status.Cluster}: {DescribeLeader(status)}{DescribeMainLevel(status)} (asked S{status.Node.Id})",
         .. FormatTable(
         [
             ["NODE", "ADDRESS", "ROLE", "LAG", "CONTACT", "APPLIED", "LOG", "SNAPSHOT", "DISK", "VERSION", "RXRAFT"],
@@ -20,9 +20,10 @@ internal static class StatusText
         ]),
         .. FormatClients(status.Clients),
         .. DescribeParts(status),
+        .. ToSentence(status.UpgradeDescription),
         .. DescribePriorities(status),
         .. FindProblems(status),
-        .. DescribeTolerance(status),
+        .. ToSentence(status.ToleranceDescription),
         .. DescribeOldSnapshots(status),
         .. DescribeLostQuorum(status),
     ];
@@ -57,11 +58,16 @@ internal static class StatusText
         select $"Part {nodes.Key}: " + (
             level > 0 ? $"feature level {level}" + (withOldSnapshot == "" ? "." : $", but not yet in the snapshot of {withOldSnapshot}.")
             : lacking != "" ? $"not active until it also runs at {lacking}."
-            : "not active yet. A FeatureLevelLimit may hold it back.");
+            : "not used yet, so it can still be removed.");
 
     private static string FormatNodes(IEnumerable<ulong> ids) => string.Join(", ", ids.Select(id => $"S{id}"));
 
-    private static string[] DescribeTolerance(RaftStatus status) => status.ToleranceDescription is { } text ? [text + "."] : [];
+    private static string[] ToSentence(string? text) => text is null ? [] : [text + "."];
+
+    private static string DescribeMainLevel(RaftStatus status) =>
+        status.FeatureLevel > 0 ? $", feature level {status.FeatureLevel}"
+        : status.Node.MaxFeatureLevel > 0 ? ", main state machine not used yet"
+        : "";
 
     /// <summary>Returns nothing if all voters that answer have the same priority.</summary>
     private static string[] DescribePriorities(RaftStatus status)
@@ -88,8 +94,8 @@ internal static class StatusText
         .. clients.Select(string[] (client) =>
         [
             client.Application, client.ApplicationVersion.Split('+')[0], client.Version.Split('+')[0],
-            client.MaxFeatureLevel == 0 ? Missing : $"{client.MinFeatureLevel}..{client.MaxFeatureLevel}", $"{client.Count}",
-            client.Problem ?? Missing,
+            client.MaxFeatureLevel == 0 ? Missing : $"{client.Part} {client.MinFeatureLevel}..{client.MaxFeatureLevel}".Trim(),
+            $"{client.Count}", client.Problem ?? Missing,
         ]),
     ]);
 

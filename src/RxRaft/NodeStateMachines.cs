@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using System.Linq;
 
 namespace RxRaft;
 
@@ -14,34 +15,41 @@ internal sealed class NodeStateMachines(NodeRuntime runtime) : IPartVisitor<Raft
 
     public TimerAlarm TimerAlarm { get; } = new(runtime.Report);
 
-    /// <summary>Starts the node with a main state machine and the parts in its options.</summary>
-    public RaftNode<TState, TCommand, TResult> Start<TState, TCommand, TResult>(IStateMachine<TState, TCommand, TResult> stateMachine)
+    /// <summary>Starts a node with the parts in its options, and with a main state machine if there is one.</summary>
+    /// <exception cref="ArgumentException">An option or a state machine is wrong.</exception>
+    public static NodeStateMachines Start(RaftNodeOptions options, RaftPart? main = null)
     {
-        var main = Add(PartLevel.Main, stateMachine);
-        foreach (var part in runtime.Options.Parts) parts.Add(part.Name, part.Accept(this));
+        PartValidation.ValidateList(options.Parts);
+        var all = main is null ? options.Parts : [main, .. options.Parts];
 
-        var replica = new Replica([.. appliers]) { HasOnlyParts = stateMachine is NoStateMachine };
-        var worker = new StateMachineWorker(
-            replica, runtime.Options.Storage, runtime.Clients.Pending, runtime.Threads.StateMachine, runtime.Threads.Snapshots,
-            runtime.Options.Settings, Progress);
-        runtime.Start(worker, new(Progress, replica.FormatCommand, runtime.Threads.LeaderWork));
-        return main;
+        // A test in virtual time may run a state machine alone, and look at its outbox.
+        var outboxes = options.Host?.Outboxes ?? (NodeBoot.IsRealRun(options) ? [] : null);
+        foreach (var part in all) part.Accept(new PartValidation(options.Id, outboxes));
+
+        var machines = new NodeStateMachines(new(options, [.. all.Select(part => part.Support)]));
+        foreach (var part in all) machines.parts.Add(part.Name, part.Accept(machines));
+        machines.Run();
+        return machines;
     }
 
     public RaftNode? FindPart(string name) => parts.GetValueOrDefault(name);
 
     RaftNode IPartVisitor<RaftNode>.Visit<TState, TCommand, TResult>(RaftPart<TState, TCommand, TResult> part)
     {
-        var view = Add(part.Name, part.StateMachine);
-        view.Queries.Offer(part.Queries);
+        var view = new RaftNode<TState, TCommand, TResult>(this, part.Name, part.StateMachine);
+        if (part.Name != PartLevel.Main) view.Queries.Offer(part.Queries);      // those of the main one come with ServeClients
+        appliers.Add(view.Applier);
         return view;
     }
 
-    private RaftNode<TState, TCommand, TResult> Add<TState, TCommand, TResult>(
-        string part, IStateMachine<TState, TCommand, TResult> stateMachine)
+    private void Run()
     {
-        var view = new RaftNode<TState, TCommand, TResult>(this, part, stateMachine);
-        appliers.Add(view.Applier);
-        return view;
+        var threads = runtime.Threads;
+        var replica = new Replica(runtime.Clients.Pending, [.. appliers]);
+        var trials = new UpgradeTrials(threads.LeaderWork, threads.Timers, () => runtime.View.Now, runtime.Report);
+        var worker = new StateMachineWorker(
+            replica, runtime.Options.Storage, runtime.Clients.Pending, threads.StateMachine, threads.Snapshots, runtime.Options.Settings,
+            Progress, trials);
+        runtime.Start(worker, appliers is [] ? null : new(Progress, replica.FormatCommand, threads.LeaderWork));
     }
 }

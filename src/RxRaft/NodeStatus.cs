@@ -91,7 +91,7 @@ public sealed record NodeStatus
             : NoMatchIndexes,
         Alarms          = state.Alarms.ToValueList(),
         FailureTolerance = Protocol.FailureTolerance.Of(state).Map(tolerance => tolerance.Current),
-        SnapshotFeatureLevel = state.Snapshot.Configuration.Metadata.FeatureLevel,
+        SnapshotFeatureLevel = Math.Max(1, state.Snapshot.Configuration.Metadata.FeatureLevel),
     };
 
     internal static NodeRole GetRole(NodeState state) => state.Role switch

@@ -16,14 +16,12 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
     private readonly RaftClient<TCommand, TResult> client, internalClient;
     private readonly CommandStreams<TCommand, TResult> streams;
     private readonly Subject<(LogIndex Index, TState State)> states = new();
-    private readonly NodeStateMachines machines;
     private readonly KeyLimit keyLimit;
 
     internal RaftNode(NodeStateMachines machines, string part, IStateMachine<TState, TCommand, TResult> stateMachine)
-        : base(machines.Runtime)
+        : base(machines)
     {
         var runtime = machines.Runtime;
-        this.machines = machines;
         StateMachine = stateMachine;
         keyLimit = new(() => runtime.View.Now);
         var proposing = runtime.Options.ChecksDeterminism ? new VerifiedCommands<TState, TCommand, TResult>(stateMachine) : stateMachine;
@@ -41,6 +39,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
             runtime.Threads.StateMachine, Feed, new(settings.Limits.IdempotencyLimit, keyLimit), part)
         {
             MaxVerifiedBytes = settings.Snapshots.MaxVerifiedBytes,
+            TrialMachine = AddChecks(stateMachine, runtime),
             Timers = new(
                 new(sampled, runtime.Clients, runtime.View, part), runtime.View, runtime.Threads.Timers, runtime.Report,
                 problem => machines.TimerAlarm.Set(part, problem)),
@@ -81,7 +80,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
     }
 
     /// <inheritdoc cref="StateMachineProgress.ElapsedTime"/>
-    internal TimeSpan ElapsedTime => machines.Progress.ElapsedTime;
+    internal TimeSpan ElapsedTime => Machines.Progress.ElapsedTime;
 
     /// <inheritdoc cref="KeyLimit"/>
     internal int KeyCapacity => keyLimit.Capacity;
@@ -270,12 +269,10 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
 
     void IStreamContext.ReportFailure(string stream, Exception failure) => Runtime.Observers.ReportFailure(stream, failure);
 
-    internal override RaftNode? FindPart(string name) => machines.FindPart(name);
-
     internal override Action<IBufferWriter<byte>>? CaptureState()
     {
         var state = LatestState.State;
-        return StateMachine is NoStateMachine ? null : writer => StateMachine.StateSerializer.Serialize(state, writer);
+        return writer => StateMachine.StateSerializer.Serialize(state, writer);
     }
 
     /// <summary>Proposes a command of RxRaft itself: see <see cref="ClientRequests.Internal"/>.</summary>

@@ -16,7 +16,9 @@ namespace RxRaft;
 /// </remarks>
 public class RaftNode : IAsyncDisposable
 {
-    private protected RaftNode(NodeRuntime runtime) => Runtime = runtime;
+    internal RaftNode(NodeStateMachines machines) => (Machines, Runtime) = (machines, machines.Runtime);
+
+    private protected NodeStateMachines Machines { get; }
 
     internal NodeRuntime Runtime { get; }
 
@@ -62,27 +64,15 @@ public class RaftNode : IAsyncDisposable
         Run(WithoutConfiguration(options), stateMachine);
 
     /// <summary>Starts a node with or without an initial configuration.</summary>
-    internal static RaftNode Run(RaftNodeOptions options)
-    {
-        if (options.Parts is not []) return Run(options, NoStateMachine.Instance);
-
-        var node = new RaftNode(new NodeRuntime(options));
-        node.Runtime.Start(new NullStateMachineWorker(options.Storage, node.Runtime.Clients.Pending));
-        return node;
-    }
+    internal static RaftNode Run(RaftNodeOptions options) => new(NodeStateMachines.Start(options));
 
     /// <inheritdoc cref="Run(RaftNodeOptions)"/>
     internal static RaftNode<TState, TCommand, TResult> Run<TState, TCommand, TResult>(
         RaftNodeOptions options, IStateMachine<TState, TCommand, TResult> stateMachine)
     {
         ArgumentNullException.ThrowIfNull(stateMachine);
-        stateMachine.RequireValid(options.Settings?.FeatureLevelLimit);
-        PartValidation.Validate(options.Id, options.Parts);
-
-        // A test in virtual time may run a state machine alone, and look at its outbox.
-        if (options.Host is not null || NodeBoot.IsRealRun(options)) stateMachine.RequireOutboxHandlers(options.Host?.Outboxes ?? []);
-        var runtime = new NodeRuntime(options, stateMachine.MaxFeatureLevel, hasOnlyParts: stateMachine is NoStateMachine);
-        return new NodeStateMachines(runtime).Start(stateMachine);
+        var machines = NodeStateMachines.Start(options, new RaftPart<TState, TCommand, TResult>(stateMachine));
+        return (RaftNode<TState, TCommand, TResult>)machines.FindPart(PartLevel.Main)!;
     }
 
     /// <summary>Returns this node with the types of one of its parts, for the commands, reads and feed of that part.</summary>
@@ -99,7 +89,7 @@ public class RaftNode : IAsyncDisposable
     /// <summary>Renews the leases of this state machine; null if it has none.</summary>
     internal ILeaseRenewer? LeaseRenewer { get; set; }
 
-    internal virtual RaftNode? FindPart(string name) => null;
+    internal RaftNode? FindPart(string name) => Machines.FindPart(name);
 
     /// <summary>Returns a function that serializes the state which the node has now; null without a state machine.</summary>
     internal virtual Action<IBufferWriter<byte>>? CaptureState() => null;
@@ -188,6 +178,19 @@ public class RaftNode : IAsyncDisposable
     /// <exception cref="ObjectDisposedException">The node had stopped before the call.</exception>
     public Task<RequestOutcome> TrustStorageAsync(CancellationToken cancellationToken = default) =>
         Runtime.Operators.Submit(request => new Input.TrustStorage(request), cancellationToken);
+
+    /// <summary>
+    /// Activates the feature levels and parts that <see cref="ProtocolSettings.FeatureLevelLimit"/> holds back. <b>The previous release
+    /// cannot run after that.</b> Call it at the leader.
+    /// </summary>
+    /// <returns>
+    /// <see cref="RequestOutcome.Done"/> when all that the members support is active. <see cref="RequestOutcome.Rejected"/> if a member
+    /// has an older program or does not apply the log, or if <c>UpgradeState</c> fails. <see cref="RequestOutcome.NotLeader"/> at other
+    /// nodes, and <see cref="RequestOutcome.Unknown"/> when the leader loses its leadership meanwhile.
+    /// </returns>
+    /// <inheritdoc cref="TrustStorageAsync" path="/exception"/>
+    public Task<RequestOutcome> FinishUpgradeAsync(CancellationToken cancellationToken = default) =>
+        Runtime.Operators.Submit(request => new Input.FinishUpgrade(request), cancellationToken);
 
     /// <summary>Takes a snapshot at this node now, and shortens its log (§5.1). Needs no leader.</summary>
     /// <returns>

@@ -3,9 +3,11 @@ using System.Reactive.Linq;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
+using Microsoft.Reactive.Testing;
 using RxRaft;
 using RxRaft.DistributedLock;
 using RxRaft.Hosting;
+using RxRaft.Testing;
 
 namespace Examples;
 
@@ -82,6 +84,30 @@ public sealed class PartExamples
         await client.ProposeAsync(new("ada", 100));
 
         Assert.Equal(100, await client.ReadAsync(total));
+    }
+
+    [Fact]
+    public void Outbox_of_a_part_is_sent()
+    {
+        var (server, section) = (new MailServer(), builder.Configuration.GetSection("None"));
+        var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithServices((_, services) =>
+        {
+            services.AddSingleton(server);
+
+            // example
+            services.AddRaft(section).AddPart(
+                new RaftPart<Members, ClubCommand, int>("club", new Club()),
+                part => part.AddOutbox<Mail, MailSender>(pending: club => club.Unsent, done: key => new MarkSent(key)));
+            // end
+        });
+        using var cluster = new SimulatedCluster(options, new TestScheduler()).Start();
+        cluster.RunFor(TimeSpan.FromSeconds(5));
+        var client = cluster.Invoke(cluster.Nodes[0], services => services.GetRequiredService<IRaftClient<Members, ClubCommand, int>>());
+
+        cluster.Await(client.ProposeAsync(new SignUp("ada@example.org")));
+        cluster.RunFor(TimeSpan.FromSeconds(1));
+
+        Assert.Empty(cluster.Await(client.ReadStateAsync()).Unsent.Items);
     }
 
     private static HostApplicationBuilder CreateBuilder(string address)

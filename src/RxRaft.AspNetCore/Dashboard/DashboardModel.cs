@@ -89,7 +89,7 @@ internal sealed record DashboardModel(RaftStatus Status, ClusterHistory History,
     };
 
     public static string FormatLevels(RaftClientStatus client) =>
-        client.MaxFeatureLevel == 0 ? Missing : Invariant($"{client.MinFeatureLevel} to {client.MaxFeatureLevel}");
+        client.MaxFeatureLevel == 0 ? Missing : Invariant($"{client.Part} {client.MinFeatureLevel} to {client.MaxFeatureLevel}").Trim();
 
     public string FormatTime(DateTimeOffset time) => time.UtcDateTime.Date == Now.UtcDateTime.Date
         ? Invariant($"{time.UtcDateTime:HH:mm:ss}")

@@ -14,39 +14,39 @@ public static class ClientServing
     public static void ServeClients<TState, TCommand, TResult>(
         this RaftNode<TState, TCommand, TResult> node, TcpTransport transport, params IEnumerable<RaftQuery> queries)
     {
-        ArgumentNullException.ThrowIfNull(node);
-        ArgumentNullException.ThrowIfNull(transport);
+        RequireOwnTransport(node, transport);
         ArgumentNullException.ThrowIfNull(queries);
-        if (transport.NodeId != node.Id) throw new ArgumentException($"The transport is that of {transport.NodeId}, not of {node.Id}");
-
         node.ServeClients(transport.Clients, () => transport.PeerAddresses, queries);
     }
 
     /// <summary>Serves only the parts of a node to remote clients, until it stops. <c>ServeClients</c> serves them too.</summary>
-    /// <param name="node">A node that was started with parts, and without a main state machine.</param>
+    /// <param name="node">A node that was started with parts.</param>
     /// <param name="transport">Its transport. Its certificates and its rule for plain text apply to clients, too.</param>
-    /// <exception cref="ArgumentException">It is another kind of node, or the transport is that of another node.</exception>
+    /// <exception cref="ArgumentException">The node has no parts, or the transport is that of another node.</exception>
     public static void ServeParts(this RaftNode node, TcpTransport transport)
     {
-        if (node is not RaftNode<Nothing, Nothing, Nothing> withOnlyParts)
-            throw new ArgumentException("The node has no parts, or has a main state machine: then call ServeClients", nameof(node));
-        withOnlyParts.ServeClients(transport);
+        RequireOwnTransport(node, transport);
+        if (node.Runtime.Options.Parts is []) throw new ArgumentException("The node has no parts: call ServeClients", nameof(node));
+
+        new ServedStateMachines(node, transport.Clients, () => transport.PeerAddresses).Start();
     }
 
     /// <summary>Serves the clients of a port. That of a simulated node has no peers, so the members' addresses come separately.</summary>
-    /// <param name="servesMain">False to serve only the parts.</param>
     internal static void ServeClients<TState, TCommand, TResult>(
         this RaftNode<TState, TCommand, TResult> node, ClientAdmission clients, Func<IReadOnlyDictionary<NodeId, string>> getAddresses,
-        IEnumerable<RaftQuery> queries, bool servesMain = true)
+        IEnumerable<RaftQuery> queries)
     {
         if (node.Part != PartLevel.Main) throw new ArgumentException($"This is the part '{node.Part}': pass its node", nameof(node));
 
-        var byName = servesMain ? node.Queries.Offer(queries) : [];
-        var served = new ServedStateMachines(node, clients.Options, getAddresses);
-        var handler = new RequestHandler<TState, TCommand, TResult>(node, clients.Options, getAddresses, byName, served);
-        if (servesMain && node.StateMachine is not NoStateMachine) served.Add(PartLevel.Main, handler);
-        foreach (var part in node.Runtime.Options.Parts) served.Add(part.Name, part.Accept(served));
-        clients.FindRejection = handler.FindRejection;
-        clients.Handler = (connection, client) => ClientConnection.Serve(connection, client, handler, clients.Options);
+        var served = new ServedStateMachines(node, clients, getAddresses);
+        served.Add(node, node.Queries.Offer(queries));
+        served.Start();
+    }
+
+    private static void RequireOwnTransport(RaftNode node, TcpTransport transport)
+    {
+        ArgumentNullException.ThrowIfNull(node);
+        ArgumentNullException.ThrowIfNull(transport);
+        if (transport.NodeId != node.Id) throw new ArgumentException($"The transport is that of {transport.NodeId}, not of {node.Id}");
     }
 }

@@ -21,6 +21,9 @@ internal interface IRequestHandler
 
     Reply GetStatus();
 
+    /// <inheritdoc cref="ClientAdmission.FindRejection"/>
+    RequestOutcome.Rejected? FindRejection(ClientVersion client);
+
     /// <summary>Makes one attempt of a request, except a command or a read. A query uses the latest state for each reply.</summary>
     Task<Func<Reply>> ExecuteAsync(Request request, ClientVersion client, CancellationToken cancellationToken);
 

@@ -31,14 +31,14 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         var encoder = new ChangeEncoder<TResult>(node.StateMachine.ResultSerializer, MaxFrameBytes, node.State.Settings.Limits.FeedLimit);
         feed = new(node.Feed, node.StateMachine.StateSerializer, encoder, MaxFrameBytes);
 
-        // The subscription ends with the node. Connections use only that of the main state machine.
+        // The subscription ends with the node. All connections use that of one handler.
         StatusChanges = node.Runtime.Observers.States
             .DistinctUntilChanged(state =>
                 (state.CurrentTerm, GetLeader(state), IsReady(state), DelayCauses.FindObstacle(state), state.Log.ConfigurationIndex))
             .Select(_ => Unit.Default)
             .DeliverLatestOn(options.Network.Workers)
             .Publish()
-            .AutoConnect(minObservers: node.Part == PartLevel.Main ? 0 : 1);
+            .AutoConnect();
     }
 
     public IObservable<Unit> StatusChanges { get; }
@@ -73,7 +73,6 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         return new() { Status = status, ElapsedTime = node.ElapsedTime.Ticks };
     }
 
-    /// <inheritdoc cref="ClientAdmission.FindRejection"/>
     public RequestOutcome.Rejected? FindRejection(ClientVersion client) => FindTooOld(client) ?? FindTooNew(client);
 
     public Task<Func<Reply>> ExecuteAsync(Request request, ClientVersion client, CancellationToken cancellationToken)
@@ -167,7 +166,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
     private bool IsOwn(Session session)
     {
         var id = new SessionId(session.Id);
-        var ownNumber = node.Part == PartLevel.Main ? 0 : node.State.CommittedMetadata.FindPartNumber(node.Part).IfNone(-1);
+        var ownNumber = node.State.CommittedMetadata.FindPartNumber(node.Part).IfNone(-1);
         return session.ClusterIdentity == ClusterIdentity && id.PartNumber == ownNumber && id.OpenedAt != LogIndex.Zero;
     }
 

@@ -34,11 +34,10 @@ public abstract record Reason
     /// <summary>The leader has appended a configuration with a new address of a member.</summary>
     public sealed record AddressRecorded(NodeId Node, string Address) : Reason;
 
-    /// <summary>The leader has appended the entry that activates a feature level.</summary>
-    public sealed record FeatureLevelRaised(int Level) : Reason;
-
-    /// <summary>The leader has appended the entry that activates a part, or a higher feature level of it.</summary>
-    public sealed record PartActivated(string Name, int Level) : Reason;
+    /// <summary>The leader has appended the entry that activates a state machine, or a higher feature level of it.</summary>
+    /// <param name="Part">The name of the part; empty for the main state machine.</param>
+    /// <param name="Level">The new level, from 1.</param>
+    public sealed record FeatureLevelRaised(string Part, int Level) : Reason;
 
     /// <summary>The state machine threw an exception for a command. The state is unchanged.</summary>
     /// <param name="Index">The index of the command.</param>

@@ -8,6 +8,7 @@ public sealed record Alarm(AlarmKind Kind, string Message)
     /// <summary>Returns a text for clients and health checks. It leaves out messages that may quote the data of other clients.</summary>
     internal string DescribeForClients() => $"Alarm {Kind}: "
         + (Kind is AlarmKind.ApplyStopped or AlarmKind.StateMachineStalled or AlarmKind.TimerStuck or AlarmKind.OutboxStuck
+            or AlarmKind.UpgradeFailed
             ? "the node's log names the cause"
             : Message);
 }
@@ -57,6 +58,16 @@ public enum AlarmKind
     /// <summary>The named command or read has not returned for 2 s.</summary>
     /// <remarks>Take a stack dump with <c>dotnet-stack report</c>, and then restart the node.</remarks>
     StateMachineStalled = 7,
+
+    /// <summary>
+    /// The node has tried <c>UpgradeState</c> on its data, and that has thrown, or has not returned for a minute. No level rises, no new
+    /// part becomes active, and the cluster serves as before.
+    /// </summary>
+    /// <remarks>
+    /// Roll back to the previous release, deploy a corrected one, or correct the data with commands. The node tries again when its data
+    /// has changed, unless the call still hangs. The log names the state machine, the level and the exception.
+    /// </remarks>
+    UpgradeFailed = 9,
 
     /// <summary>Free disk space is below the reserve, see <see cref="DiskSpace"/>. Ends when there is enough again.</summary>
     /// <remarks>Free some space or enlarge the disk. A leader hands over by itself, if another voter has space.</remarks>

@@ -27,14 +27,12 @@ public sealed record ClusterMetadata(
     /// <summary>The metadata of a mere list of members, and of a node that has not joined a cluster.</summary>
     public static readonly ClusterMetadata Empty = new(LibraryLevel: 0, ClusterIdentity.None, default, [], []);
 
-    /// <summary>The <see cref="ApplyContext.FeatureLevel"/> of the commands after this configuration.</summary>
+    /// <summary>The level of the main state machine after this configuration; 0 while it is not active.</summary>
+    /// <remarks>The first entry of a cluster sets it to 0 unless all members have a main state machine. Later it never falls.</remarks>
     public int FeatureLevel { get; init; } = 1;
 
-    /// <summary>The active parts with their levels. Entries name a part by its position, from 1, so parts are only appended.</summary>
+    /// <summary>The other active parts. Entries name a part by its position, from 1, so parts are only appended.</summary>
     public IReadOnlyList<PartLevel> Parts { get; init => field = value.ToValueList(); } = ValueList<PartLevel>.Empty;
-
-    /// <summary>Whether no member had a main state machine when the first part became active. Then no node may have one.</summary>
-    public bool HasOnlyParts { get; init; }
 
     /// <summary>Where the members can be reached, as far as that is known. For TCP, host:port; the algorithm only compares them.</summary>
     public Map<Ascending<NodeId>, NodeId, string> Addresses { get; init; } = [];
@@ -64,17 +62,36 @@ public sealed record ClusterMetadata(
     {
         get
         {
-            var count = FeatureLevel - 1;
+            var count = Math.Max(0, FeatureLevel - 1);
             for (var i = 0; i < Parts.Count; i++) count += Parts[i].FeatureLevel - 1;
             return count;
         }
     }
 
+    /// <summary>All active state machines, including the main one, in the order of their sections in a snapshot.</summary>
+    internal Seq<PartLevel> ActiveParts =>
+        FeatureLevel == 0 ? toSeq(Parts) : new PartLevel(PartLevel.Main, FeatureLevel).Cons(toSeq(Parts));
+
     /// <summary>Returns the active level of a part or of <see cref="PartLevel.Main"/>; 0 if the part is not active.</summary>
     internal int GetFeatureLevel(string part) => part == PartLevel.Main ? FeatureLevel : PartLevel.GetLevel(Parts, part);
 
-    /// <summary>Returns the <see cref="SessionId.PartNumber"/> of a state machine; none if it is a part that is not active.</summary>
-    internal Option<int> FindPartNumber(string part) => part == PartLevel.Main ? 0 : PartLevel.FindNumber(Parts, part);
+    /// <summary>Returns the <see cref="SessionId.PartNumber"/> of a state machine; none if it is not active.</summary>
+    internal Option<int> FindPartNumber(string part) =>
+        part != PartLevel.Main ? PartLevel.FindNumber(Parts, part)
+        : FeatureLevel > 0 ? Some(0)
+        : None;
+
+    /// <summary>Activates a state machine, or raises its level. A level that is not higher changes nothing.</summary>
+    internal ClusterMetadata RaiseLevel(string part, int level)
+    {
+        if (level <= GetFeatureLevel(part)) return this;
+        if (part == PartLevel.Main) return this with { FeatureLevel = level };
+
+        var parts = new List<PartLevel>(Parts);
+        if (FindPartNumber(part).Case is int number) parts[number - 1] = new(part, level);
+        else parts.Add(new(part, level));
+        return this with { Parts = parts };
+    }
 
     /// <summary>Whether this pause has not ended. Unlike <see cref="Enum.HasFlag"/>, it never allocates.</summary>
     internal bool IsPaused(ClusterPauses pause) => (Pauses & pause) != 0;

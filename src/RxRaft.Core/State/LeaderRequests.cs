@@ -25,6 +25,12 @@ public sealed record LeaderRequests(
     /// <summary>The conditions that the members must meet before a level rises; null if none can rise.</summary>
     public LevelCheck? LevelCheck { get; init; }
 
+    /// <summary>The last step before feature levels rise; null at other times. Commands wait until it ends.</summary>
+    public FinalTrial? FinalTrial { get; init; }
+
+    /// <summary>An operator's request to raise the levels that are held; null if there is none.</summary>
+    public PendingUpgrade? Upgrade { get; init; }
+
     /// <summary>How long a planned hand-over waits for the leader's work; zero if there is none to wait for.</summary>
     public TimeSpan DrainTimeout { get; init; }
 
@@ -117,3 +123,15 @@ public sealed record PendingTransfer(
 /// <param name="Deadline">After this time the answers are too old, and a later round is needed.</param>
 [Experimental("RXRAFT001")]
 public sealed record LevelCheck(Round Round, LogIndex Index, MonotonicTime Deadline);
+
+/// <summary>The leader's trial of an upgrade, on exactly the states that all members will upgrade.</summary>
+/// <param name="Index">The entry at which the trial begins. No command follows it.</param>
+/// <param name="Deadline">When the leader gives up, and takes commands again.</param>
+[Experimental("RXRAFT001")]
+public sealed record FinalTrial(LogIndex Index, MonotonicTime Deadline);
+
+/// <summary>An operator's request to raise all levels, whatever the limits of the members are.</summary>
+/// <param name="Request">Identifies the answer.</param>
+/// <param name="Deadline">When it is rejected, unless all members are ready.</param>
+[Experimental("RXRAFT001")]
+public sealed record PendingUpgrade(RequestId Request, MonotonicTime Deadline);

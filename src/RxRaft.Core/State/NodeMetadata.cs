@@ -14,17 +14,16 @@ namespace RxRaft.Protocol;
 public sealed record NodeInfo(
     ClusterIdentity Cluster, DiskId Disk, ulong StartCount, ulong StartId, int LibraryLevel, Timeouts ConfiguredTimeouts, Timeouts Timeouts)
 {
+    internal static readonly IReadOnlyList<PartSupport> DefaultParts = new PartSupport[] { new(PartLevel.Main, 1, 1) }.ToValueList();
+
     /// <summary>No node: the <see cref="RaftMessage.Sender"/> of a message that has not been sent. A receiver rejects it.</summary>
     public static readonly NodeInfo None = new(ClusterIdentity.None, default, StartCount: 0, StartId: 0, LibraryLevel: 0, default, default);
 
-    /// <summary>The highest feature level that the node's state machine supports.</summary>
-    public int MaxFeatureLevel { get; init; } = 1;
+    /// <summary>All state machines of the node, including the main one. By default only that one, at level 1.</summary>
+    public IReadOnlyList<PartSupport> Parts { get; init => field = value.ToValueList(); } = DefaultParts;
 
-    /// <summary>The node's parts, each with the highest feature level that it supports.</summary>
-    public IReadOnlyList<PartLevel> Parts { get; init => field = value.ToValueList(); } = ValueList<PartLevel>.Empty;
-
-    /// <summary>Whether the node has parts, but no main state machine.</summary>
-    public bool HasOnlyParts { get; init; }
+    /// <summary>Whether the node could upgrade its states when it last tried that.</summary>
+    public TrialResult UpgradeTrial { get; init; }
 
     /// <summary>The node's <see cref="ProtocolSettings.FeatureLevelLimit"/>.</summary>
     public int? FeatureLevelLimit { get; init; }
@@ -39,7 +38,9 @@ public sealed record NodeInfo(
     public string? Address { get; init; }
 
     /// <summary>Returns the highest level of a part or of <see cref="PartLevel.Main"/>; 0 if the node lacks the part.</summary>
-    internal int GetMaxFeatureLevel(string part) => part == PartLevel.Main ? MaxFeatureLevel : PartLevel.GetLevel(Parts, part);
+    internal int GetMaxFeatureLevel(string part) => FindPart(part)?.MaxFeatureLevel ?? 0;
+
+    internal PartSupport? FindPart(string name) => Parts.Find(part => part.Name == name).Case as PartSupport;
 
     /// <summary>Whether the same disk had a later start, or another start with the same count.</summary>
     internal bool IsSupersededBy(NodeInfo other) =>

@@ -2,9 +2,9 @@ using System.Collections.Generic;
 
 namespace RxRaft.Protocol;
 
-/// <summary>A part, which is a further state machine in the same log, with one of its feature levels.</summary>
+/// <summary>A part, which is a further state machine in the same log, with its active feature level.</summary>
 /// <param name="Name">1 to 24 lowercase ASCII letters, digits and hyphens.</param>
-/// <param name="FeatureLevel">From 1: the active level in a cluster, or the highest one of a node.</param>
+/// <param name="FeatureLevel">From 1.</param>
 [Experimental("RXRAFT001")]
 public sealed record PartLevel(string Name, int FeatureLevel)
 {
@@ -16,6 +16,9 @@ public sealed record PartLevel(string Name, int FeatureLevel)
 
     internal static bool IsValidName(string name) =>
         name.Length is > 0 and <= MaxNameLength && name.ForAll(letter => letter is >= 'a' and <= 'z' or >= '0' and <= '9' or '-');
+
+    /// <summary>Returns the words for a state machine in a message.</summary>
+    internal static string Describe(string name) => name == Main ? "the main state machine" : $"the part '{name}'";
 
     /// <summary>Returns the position of a part in a list, from 1; none if it is missing.</summary>
     internal static Option<int> FindNumber(IReadOnlyList<PartLevel> parts, string name)

@@ -40,8 +40,8 @@ public sealed record ProtocolSettings(
     public TimeSpan StateCheckInterval { get; init; } = TimeSpan.FromMinutes(5);
 
     /// <summary>
-    /// The highest feature level that the cluster may activate while this node is a member, from 1. Set it to the active level to keep a
-    /// rollback possible; that also holds back the library level. It never lowers a level. Default: null, no limit.
+    /// The highest feature level that the cluster may activate by itself, from 1. Once any state machine has reached it, all new levels and
+    /// parts wait for <c>rxraft finish-upgrade</c>. So 1 keeps a rollback possible with every release. Default: null, no limit.
     /// </summary>
     public int? FeatureLevelLimit { get; init; }
 
@@ -176,11 +176,7 @@ public sealed record ProtocolSettings(
             .Concat(Limits.Problems).Concat(Snapshots.Problems).Strict();
 
     /// <summary>One text for each setting that works but is not recommended, with its name and value.</summary>
-    internal Seq<string> Warnings => FeatureLevelLimit is { } limit
-        ? HeartbeatWarnings.Add(TextFormat.Invariant($"{nameof(FeatureLevelLimit)} is {limit}: remove it when no rollback is needed"))
-        : HeartbeatWarnings;
-
-    private Seq<string> HeartbeatWarnings =>
+    internal Seq<string> Warnings =>
         HeartbeatInterval > MinElectionTimeout / 2
             ? Seq1(
                 $"{Describe(nameof(HeartbeatInterval), HeartbeatInterval)}, more than half of "

@@ -74,8 +74,9 @@ public interface IStateMachine<TState, TCommand, TResult>
     /// <returns>The state for the first command, read and snapshot at the new level.</returns>
     /// <remarks>
     /// Every node calls it once for each level, at the same entry of the log. So it must be deterministic, like <see cref="Apply"/>, and
-    /// runs on the same thread. A new cluster that begins at a higher level converts <see cref="InitialState"/> too. If it throws, the node
-    /// stops applying until it is restarted with a corrected program. Checks may call it in advance, and throw that state away.
+    /// runs on the same thread. A new cluster that begins at a higher level converts <see cref="InitialState"/> too. Before a level rises,
+    /// each node tries it on its current state, repeatedly and on another thread, and throws the result away. If it throws there, the
+    /// level stays, and the node raises <see cref="AlarmKind.UpgradeFailed"/>.
     /// </remarks>
     TState UpgradeState(TState state, int featureLevel) => state;
 

@@ -92,6 +92,6 @@ public enum RejectionCause
     /// <summary>All of <see cref="Limits.MaxNamedStreams"/> are in use. Forget the streams that will never run again.</summary>
     TooManyStreams = 51,
 
-    /// <summary>A node lacks the part that the request is for. Repeat the request when all nodes have it.</summary>
+    /// <summary>The state machine is new: a member lacks it, or the upgrade is held. Repeat the request after the upgrade.</summary>
     PartNotActive = 60,
 }

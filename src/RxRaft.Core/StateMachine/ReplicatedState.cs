@@ -116,6 +116,16 @@ public static class ReplicatedState
                 $"it needs a version of the program that supports feature level {level}; this one supports {min} to {max}"));
     }
 
+    /// <summary>Calls <c>UpgradeState</c> for each level above the first given one, up to the second one, inclusive.</summary>
+    internal static TState Upgrade<TState, TCommand, TResult>(
+        this IStateMachine<TState, TCommand, TResult> stateMachine, TState state, int fromLevel, int toLevel)
+    {
+        // The initial state of a program is already one of its lowest level.
+        for (var next = Math.Max(fromLevel, stateMachine.MinFeatureLevel) + 1; next <= toLevel; next++)
+            state = stateMachine.UpgradeState(state, next);
+        return state;
+    }
+
     private static void AdvanceClocks<TState, TResult>(ReplicatedStateBuilder<TState, TResult> builder, Payload payload)
     {
         if (payload is Payload.ClockTick tick) builder.AdvanceClock(tick.TimeSincePrevious);
@@ -143,9 +153,7 @@ public static class ReplicatedState
         if (level > stateMachine.MaxFeatureLevel) stateMachine.RequireFeatureLevel(level);      // a low one matters only to commands
         if (level == builder.FeatureLevel) return;
 
-        // The initial state of a program is already one of its lowest level.
-        for (var next = Math.Max(builder.FeatureLevel, stateMachine.MinFeatureLevel) + 1; next <= level; next++)
-            builder.State = stateMachine.UpgradeState(builder.State, next);
+        builder.State = stateMachine.Upgrade(builder.State, builder.FeatureLevel, level);
         builder.FeatureLevel = level;
     }
 

@@ -63,6 +63,20 @@ public abstract record Input
     /// <param name="Pause">The pause. It is no error if it has ended before.</param>
     public sealed record EndPause(RequestId Request, ClusterPauses Pause) : Input;
 
+    /// <summary>An operator requests the levels and parts that all members support, whatever their limits are.</summary>
+    /// <param name="Request">Ends in an <see cref="Effect.Answer"/>.</param>
+    public sealed record FinishUpgrade(RequestId Request) : Input;
+
+    /// <summary>The runtime has called <c>UpgradeState</c> for all states whose level is below the highest one of its program.</summary>
+    /// <param name="Index">Inclusive: the last entry in these states.</param>
+    /// <param name="Duration">How long that has taken.</param>
+    /// <param name="Problem">Why it has failed; none if it has succeeded.</param>
+    public sealed record UpgradeTried(LogIndex Index, TimeSpan Duration, Option<string> Problem) : Input;
+
+    /// <summary>A command or a timer needs a state machine that is not active.</summary>
+    /// <param name="Part">The name of the part; empty for the main state machine.</param>
+    public sealed record PartRequested(string Part) : Input;
+
     /// <summary>An operator requests a snapshot of all entries that this node knows to be committed.</summary>
     /// <param name="Request">Identifies the answer.</param>
     public sealed record TakeSnapshot(RequestId Request) : Input;

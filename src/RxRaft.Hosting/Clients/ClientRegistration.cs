@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using System.Linq;
 using System.Reactive.Concurrency;
 using Microsoft.Extensions.DependencyInjection;
@@ -35,7 +36,8 @@ internal static class ClientRegistration
 
     /// <summary>Implements <c>AddRaftClient</c>.</summary>
     public static void AddConfigured<TState, TCommand, TResult>(
-        IServiceCollection services, IStateMachine<TState, TCommand, TResult> stateMachine, Action<RaftClientOptions> configure)
+        IServiceCollection services, IStateMachine<TState, TCommand, TResult> stateMachine, Action<RaftClientOptions> configure,
+        IEnumerable<Func<IServiceProvider, RaftPart>> parts)
     {
         // The options have a name, because an application may be a client of several clusters.
         var name = $"{typeof(IRaftClient<TState, TCommand, TResult>)}";
@@ -50,7 +52,8 @@ internal static class ClientRegistration
         {
             var options = provider.GetRequiredService<IOptionsMonitor<RaftClientOptions>>().Get(name).Resolve().Match(
                 valid => valid, problems => throw new OptionsValidationException(name, typeof(RaftClientOptions), problems));
-            return ClientConnector.Connect(provider, options, ClientVersion.Of(stateMachine));
+            var version = ClientVersion.Of(stateMachine) with { Parts = [.. parts.Select(getPart => getPart(provider).Support)] };
+            return ClientConnector.Connect(provider, options, version);
         }
     }
 

@@ -20,7 +20,7 @@ internal static class EventLogLevels
         Reason.NodeRejected or Reason.WaitingToJoin => LogLevel.Warning,
         Reason.ClusterBootstrapped or Reason.LibraryLevelRaised or Reason.TimeoutsChanged => LogLevel.Information,
         Reason.AddressRecorded => LogLevel.Information,
-        Reason.FeatureLevelRaised or Reason.PartActivated => LogLevel.Information,
+        Reason.FeatureLevelRaised => LogLevel.Information,
         Reason.CommandFailed or Reason.ResultsDropped => LogLevel.Warning,
 
         Reason.SettingsWarning or Reason.FollowerExcluded or Reason.TransferAborted => LogLevel.Warning,

@@ -12,12 +12,14 @@ internal static class ClientStatuses
     /// <summary>Describes the clients of one node.</summary>
     public static IReadOnlyList<RaftClientStatus> Describe(ClientAdmission clients) => Limit(
         from pair in clients.CountVersions()
-        let client = pair.Key
+        from part in GetParts(pair.Key)
+        let client = pair.Key with { MinFeatureLevel = part.MinFeatureLevel, MaxFeatureLevel = part.MaxFeatureLevel }
         select new RaftClientStatus(
             client.Application, client.ApplicationVersion, client.LibraryVersion, client.MinFeatureLevel, client.MaxFeatureLevel,
             Count: pair.Value)
         {
-            Problem = clients.FindRejection(client)?.Reason,
+            Part = part.Name == PartLevel.Main ? null : part.Name,
+            Problem = clients.FindRejection(part.Name, client)?.Reason,
         });
 
     /// <summary>Combines the clients of all nodes. A sum would count each client once for each node.</summary>
@@ -26,13 +28,18 @@ internal static class ClientStatuses
         group client by client with { Count = 0, Problem = null } into same
         select same.Key with { Count = same.Max(client => client.Count), Problem = FindProblem(same) });
 
+    private static IEnumerable<PartSupport> GetParts(ClientVersion client) => client is { MaxFeatureLevel: 0, Parts: not [] }
+        ? client.Parts
+        : client.Parts.Prepend(new(PartLevel.Main, client.MinFeatureLevel, client.MaxFeatureLevel));
+
     /// <remarks>The oldest clients stay visible, because they decide whether the feature level may rise.</remarks>
     private static List<RaftClientStatus> Limit(IEnumerable<RaftClientStatus> clients)
     {
         var sorted = clients.OrderBy(client => client.Application == Any).ThenBy(client => client.MaxFeatureLevel)
             .ThenBy(client => client.Application, StringComparer.Ordinal)
             .ThenBy(client => client.ApplicationVersion, StringComparer.Ordinal)
-            .ThenBy(client => client.Version, StringComparer.Ordinal).ThenBy(client => client.MinFeatureLevel).ToList();
+            .ThenBy(client => client.Version, StringComparer.Ordinal).ThenBy(client => client.MinFeatureLevel)
+            .ThenBy(client => client.Part, StringComparer.Ordinal).ToList();
         if (sorted.Count <= MaxCount) return sorted;
 
         var rest = sorted[(MaxCount - 1)..];

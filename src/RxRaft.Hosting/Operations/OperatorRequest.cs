@@ -14,7 +14,7 @@ internal sealed record OperatorRequest(
     string Operation, ulong? Node = null, string? Address = null, ulong Term = 0, bool WithHistory = false)
 {
     public const string Status = "status", Add = "add", AddLearner = "add-learner", Remove = "remove", Transfer = "transfer";
-    public const string StartOutbox = "start-outbox", ConfirmRestore = "confirm-restore";
+    public const string StartOutbox = "start-outbox", ConfirmRestore = "confirm-restore", FinishUpgrade = "finish-upgrade";
 
     /// <inheritdoc cref="OperatorChannel.RequestAsync"/>
     public async Task<OperatorReply?> SendAsync(IPeerRequests peers, NodeId to, CancellationToken cancellationToken)

@@ -74,6 +74,8 @@ internal sealed class OperatorRequestHandler(RaftNode node, StatusCollector stat
                 return ToReply(await node.EndPauseAsync(ClusterPauses.Outbox).ConfigureAwait(false));
             case OperatorRequest.ConfirmRestore:
                 return ToReply(await node.EndPauseAsync(ClusterPauses.Service).ConfigureAwait(false));
+            case OperatorRequest.FinishUpgrade:
+                return ToReply(await node.FinishUpgradeAsync().ConfigureAwait(false));
             default:
                 return new(RaftOperationFailure.Rejected, $"The leader {node.Id} does not know this operation: upgrade it");
         }

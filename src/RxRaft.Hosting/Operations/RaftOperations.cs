@@ -89,6 +89,16 @@ public sealed class RaftOperations
     public Task ConfirmRestoreAsync(CancellationToken cancellationToken = default) =>
         ExecuteAtLeaderAsync(new(OperatorRequest.ConfirmRestore), cancellationToken);
 
+    /// <summary>
+    /// Activates the feature levels and parts that <see cref="ProtocolSettings.FeatureLevelLimit"/> holds back, without a restart.
+    /// <b>The previous release cannot run after that.</b> The limit stays, and holds the next release.
+    /// </summary>
+    /// <exception cref="RaftOperationException">
+    /// The request has failed, for example because a member has an older program or is down, or because <c>UpgradeState</c> fails.
+    /// </exception>
+    public Task FinishUpgradeAsync(CancellationToken cancellationToken = default) =>
+        ExecuteAtLeaderAsync(new(OperatorRequest.FinishUpgrade), cancellationToken);
+
     /// <summary>Starts the outboxes of a cluster that was restored under another name. Does nothing if they are not paused.</summary>
     /// <remarks>All items that wait are then done, also those that the original cluster has done since the backup.</remarks>
     /// <exception cref="RaftOperationException">The request has failed.</exception>

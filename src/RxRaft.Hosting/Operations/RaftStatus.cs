@@ -6,7 +6,7 @@ namespace RxRaft.Hosting;
 /// <param name="Cluster">The name of the cluster.</param>
 /// <param name="Leader">The id of the leader; null if no node that answers is the leader or follows one.</param>
 /// <param name="Term">The leader's term, or that of this node.</param>
-/// <param name="FeatureLevel">The active feature level of the state machine.</param>
+/// <param name="FeatureLevel">The active feature level of the main state machine; 0 if none is active.</param>
 /// <param name="LibraryLevel">The version of RxRaft's formats that all members understand.</param>
 /// <param name="Node">The node that was asked.</param>
 /// <param name="Members">All voters and learners, ordered by id. Empty before the cluster is bootstrapped.</param>
@@ -23,12 +23,18 @@ public sealed record RaftStatus(
     /// <summary>The tolerance in one line of English. Below its maximum, also why, and what to do. Null without a leader.</summary>
     public string? ToleranceDescription { get; init; }
 
+    /// <summary>
+    /// Why a feature level or a new part waits, and what to do, in one line of English: a member is too old, a limit holds it back, or
+    /// <c>UpgradeState</c> fails. Null if no upgrade is under way.
+    /// </summary>
+    public string? UpgradeDescription { get; init; }
+
     /// <summary>The versions of the remote clients that are connected to the members that answer. Lowest feature level first.</summary>
     /// <remarks>At most 32 items. If there are more versions, the last item combines the rest, and its texts are <c>*</c>.</remarks>
     public IReadOnlyList<RaftClientStatus> Clients { get; init; } = [];
 }
 
-/// <summary>The remote clients that run one version of one program. The clients themselves report these values.</summary>
+/// <summary>The remote clients of one state machine that run one version of one program. They report these values themselves.</summary>
 /// <param name="Application">The name of the program's entry assembly. Like all texts: at most 64 printable characters, no spaces.</param>
 /// <param name="ApplicationVersion">The informational version of that assembly.</param>
 /// <param name="Version">The version of RxRaft.</param>
@@ -38,6 +44,9 @@ public sealed record RaftStatus(
 public sealed record RaftClientStatus(
     string Application, string ApplicationVersion, string Version, int MinFeatureLevel, int MaxFeatureLevel, int Count)
 {
+    /// <summary>The part that the levels belong to; null for the main state machine.</summary>
+    public string? Part { get; init; }
+
     /// <summary>Why a member rejects their requests, in one line of English; null if they are served.</summary>
     public string? Problem { get; init; }
 }
@@ -116,7 +125,7 @@ public sealed record RaftNodeStatus
     /// <summary>The mean time until a write is durable, of about the last 16; or the time of the current write, if it is longer.</summary>
     public required double DiskLatencySeconds { get; init; }
 
-    /// <summary>The highest feature level that the node's program supports.</summary>
+    /// <summary>The highest feature level that the node's main state machine supports; 0 if it has none.</summary>
     public required int MaxFeatureLevel { get; init; }
 
     /// <summary>The parts of the node's program.</summary>
@@ -137,6 +146,7 @@ public sealed record RaftNodeStatus
 
 /// <summary>A part of one node.</summary>
 /// <param name="Name">Its name.</param>
-/// <param name="FeatureLevel">Its active level, as far as the node knows; 0 until all members have run with the part.</param>
+/// <param name="FeatureLevel">Its active level, as far as the node knows; 0 until the part is active.</param>
 /// <param name="SnapshotFeatureLevel">Its level in the node's snapshot, at least 1. Do not raise its lowest level above this.</param>
-public sealed record RaftPartStatus(string Name, int FeatureLevel, int SnapshotFeatureLevel);
+/// <param name="MaxFeatureLevel">The highest level that the node's program supports.</param>
+public sealed record RaftPartStatus(string Name, int FeatureLevel, int SnapshotFeatureLevel, int MaxFeatureLevel);

@@ -105,6 +105,7 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
             options.Cluster, leader, state.CurrentTerm.Value, metadata.FeatureLevel, metadata.LibraryLevel, DescribeNode(state),
             [.. state.Configuration.Members.Select(member => DescribeMember(state, member))])
         {
+            UpgradeDescription = state.LastLog == LogPosition.Zero ? null : UpgradeText.DescribeProgress(state).Case as string,
             Clients = ClientStatuses.Describe(running.Resources.Clients),
         };
     }
@@ -142,12 +143,12 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
         LogBytes = state.Log.Size - state.Log.GetSizeUpTo(state.Log.Base.Index),
         SnapshotIndex = state.Snapshot.LastIncluded.Index.Value,
         SnapshotBytes = state.Snapshot.Size,
-        SnapshotFeatureLevel = state.Snapshot.Configuration.Metadata.FeatureLevel,
+        SnapshotFeatureLevel = Math.Max(1, state.Snapshot.Configuration.Metadata.FeatureLevel),
         DiskLatencySeconds = running.Storage.Latency.TotalSeconds,
-        MaxFeatureLevel = state.Identity.Info.MaxFeatureLevel,
-        Parts = state.Identity.Info.Parts.Select(part => new RaftPartStatus(
+        MaxFeatureLevel = state.Identity.Info.GetMaxFeatureLevel(PartLevel.Main),
+        Parts = state.Identity.Info.Parts.Where(part => part.Name != PartLevel.Main).Select(part => new RaftPartStatus(
             part.Name, state.Configuration.Metadata.GetFeatureLevel(part.Name),
-            Math.Max(1, state.Snapshot.Configuration.Metadata.GetFeatureLevel(part.Name)))).ToValueList(),
+            Math.Max(1, state.Snapshot.Configuration.Metadata.GetFeatureLevel(part.Name)), part.MaxFeatureLevel)).ToValueList(),
         Version = ProgramVersion.OfLibrary,
         ApplicationVersion = ProgramVersion.OfApplication,
         Alarms = [.. state.Alarms.Map(alarm => $"{alarm.Kind}")],

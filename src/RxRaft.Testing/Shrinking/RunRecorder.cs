@@ -129,7 +129,7 @@ internal sealed class RunRecorder
             Input.Persisted => MarkNodeAsNotified(nodes[id].LastWriteNumber),
             Input.DigestComputed(var digest) => Add(new ScheduleEvent.DigestCompletion(NextEventNumber, at, id, digest)),
             Input.StateMachineMeasured or Input.ObserverFailed or Input.ConnectionRefused or Input.ForeignPeerFound
-                or Input.LeaderWorkChanged
+                or Input.LeaderWorkChanged or Input.UpgradeTried or Input.PartRequested
                 or Input.StorageMeasured or Input.ProbeStorage or Input.DamageChanged or Input.ReachabilityChanged or Input.LinkBusy
                 or Input.ResultsDropped or Input.WallClockChanged or Input.TimersDue or Input.AlarmChanged =>
                 Add(new ScheduleEvent.RuntimeReport(NextEventNumber, at, id, input)),
@@ -139,7 +139,7 @@ internal sealed class RunRecorder
             Input.SnapshotFailed(var problem) => Add(new ScheduleEvent.SnapshotFailure(NextEventNumber, at, id, problem)),
             Input.ApplyStopped or Input.CommandFailed => Add(new ScheduleEvent.ApplyFailure(NextEventNumber, at, id, input)),
             Input.Propose or Input.Read or Input.ChangeMembership or Input.TransferLeadership or Input.Bootstrap or Input.TrustStorage
-                or Input.BeginShutdown or Input.TakeSnapshot or Input.EndPause =>
+                or Input.BeginShutdown or Input.TakeSnapshot or Input.EndPause or Input.FinishUpgrade =>
                 Add(new ScheduleEvent.ClientRequest(NextEventNumber, at, id, input)),
             _ => throw Unreachable.Case(input),
         };

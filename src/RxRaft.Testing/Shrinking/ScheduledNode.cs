@@ -100,9 +100,9 @@ internal sealed class ScheduledNode(
         // A part of a schedule may lack the upgrade that made the log readable.
         var boot = Raft.Boot(
             id, start.ListedMembers, start.Settings, PersistentState,
-            NodeDeployment.FindPredictedStartId(PersistentState) ?? start.Info.StartId, start.Info.MaxFeatureLevel,
+            NodeDeployment.FindPredictedStartId(PersistentState) ?? start.Info.StartId,
             maxLibraryLevel: Math.Max(start.Info.LibraryLevel, PersistentState.Log.Configuration.Metadata.LibraryLevel),
-            parts: start.Info.Parts, hasOnlyParts: start.Info.HasOnlyParts);
+            parts: start.Info.Parts);
         boot = WallClocks.OnStart(boot, start.WallClockStart);
         var sources = new InputSources(
             Seq1<IObservable<Input>>(inputs), Observable.Never<Seq<Input.Receive>>(), Observable.Never<Input>());

@@ -49,7 +49,7 @@ internal sealed class NodeDeployment(NodeId id, SimulatedClusterOptions options)
         var (startId, timeouts) = (GetStartId(PersistentState.Empty), Timeouts.From(Settings));
         return new(ClusterIdentity.None, new(startId), StartCount: 1, startId, ClusterMetadata.MaxLibraryLevel, timeouts, timeouts)
         {
-            MaxFeatureLevel = options.MaxFeatureLevel,
+            Parts = options.Parts,
             FeatureLevelLimit = Settings.FeatureLevelLimit,
             ServesLeaseReads = Settings.LeaseReads,
             LeaderPriority = Settings.LeaderPriority,

@@ -70,8 +70,8 @@ public sealed record SimulatedClusterOptions
     /// <summary>Creates the applications that start the nodes instead of <see cref="StartNode"/>. By default there are none.</summary>
     internal Func<SimulatedCluster, INodeHosts>? CreateHosts { get; init; }
 
-    /// <summary>The highest feature level of the state machine with which the cluster begins.</summary>
-    internal int MaxFeatureLevel { get; init; } = 1;
+    /// <summary>The state machines with which the cluster begins.</summary>
+    internal IReadOnlyList<PartSupport> Parts { get; init; } = [];
 
     /// <summary>Returns these options with a replicated state machine on every node.</summary>
     /// <remarks>
@@ -79,7 +79,7 @@ public sealed record SimulatedClusterOptions
     /// <see cref="StateMachineCluster{TState, TCommand, TResult}"/>.
     /// </remarks>
     public SimulatedClusterOptions WithStateMachine<TState, TCommand, TResult>(IStateMachine<TState, TCommand, TResult> stateMachine) =>
-        this with { StartNode = options => RaftNode.Run(options, stateMachine), MaxFeatureLevel = stateMachine.MaxFeatureLevel };
+        this with { StartNode = options => RaftNode.Run(options, stateMachine), Parts = [PartSupport.Of(PartLevel.Main, stateMachine)] };
 
     /// <summary>Creates the options of a cluster with the voters S1 to Sn.</summary>
     /// <param name="nodes">The number of voters.</param>

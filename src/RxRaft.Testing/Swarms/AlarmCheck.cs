@@ -15,11 +15,10 @@ internal sealed class AlarmCheck
 
     private static bool IsUnexpected(Alarm alarm, NodeState node, SwarmPlan plan) => alarm.Kind switch
     {
-        AlarmKind.StateDiverged => true,
+        AlarmKind.StateDiverged or AlarmKind.UpgradeFailed => true,
 
         // An operator may add a node with the old program after the level has risen.
-        AlarmKind.ApplyStopped =>
-            node.Identity.Info.MaxFeatureLevel >= node.Configuration.Metadata.FeatureLevel && !SimulatedStorage.IsCausedByDamage(alarm),
+        AlarmKind.ApplyStopped => !FeatureLevels.IsTooOld(node, node.Self) && !SimulatedStorage.IsCausedByDamage(alarm),
         AlarmKind.SnapshotDamaged => !plan.Faults.DamagedSnapshots,
         AlarmKind.StateMachineStalled => !plan.Faults.FrozenStateMachines,
         AlarmKind.SnapshotFailed => plan.SerializerLossProbability == 0 && !SimulatedStorage.IsCausedByFullDisk(alarm),

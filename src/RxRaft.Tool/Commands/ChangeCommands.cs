@@ -87,6 +87,15 @@ internal static class ChangeCommands
                 output.Print(status, [$"The cluster {status.Cluster} is confirmed, and serves.", .. StatusText.FormatMembers(status)]);
             });
 
+    public static Command CreateFinishUpgrade() =>
+        new Command("finish-upgrade", "Activate the held feature levels and parts. The previous release cannot run after that.")
+            .WithChange(async (_, client, output, cancellationToken) =>
+            {
+                var change = client.ChangeAsync(HttpMethod.Put, "upgrade", body: null, cancellationToken);
+                var status = await ShowWaitAsync(change, "Upgrading", output);
+                output.Print(status, ["All levels and parts of this release are active.", .. StatusText.Format(status)]);
+            });
+
     public static Command CreateStartOutbox() =>
         new Command("start-outbox", "Start the outbox of a cluster that was restored under another name.")
             .WithChange(async (_, client, output, cancellationToken) =>

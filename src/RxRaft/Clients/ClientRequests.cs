@@ -11,6 +11,7 @@ internal sealed class ClientRequests : IRequestChannel
     private readonly LocalNodeView node;
     private readonly IRequestThreads threads;
     private readonly Action<IThreadPoolWorkItem> runContinuation;
+    private readonly Action<Input> report;
     private readonly RetryPauses retryPauses;
     private readonly CancellationTokenSource closed;
 
@@ -21,12 +22,13 @@ internal sealed class ClientRequests : IRequestChannel
     /// <param name="ids">Generates the ids of requests outside a session.</param>
     /// <param name="timeout">See <see cref="RaftNodeOptions.RequestTimeout"/>.</param>
     /// <param name="maxPause">The longest pause between two attempts.</param>
+    /// <param name="report">Submits an input that has no answer.</param>
     public ClientRequests(
         LocalNodeView node, RequestQueue queue, IRequestThreads threads, IRequestThreads internalThreads, RequestIdGenerator ids,
-        TimeSpan? timeout, TimeSpan maxPause)
+        TimeSpan? timeout, TimeSpan maxPause, Action<Input> report)
     {
         (this.node, this.threads, runContinuation, closed) = (node, threads, threads.RunContinuation, new());
-        (Queue, Ids) = (queue, ids);
+        (Queue, Ids, this.report) = (queue, ids, report);
         Pending = new PendingRequests(runContinuation, queue.WaitingClients);
         Timeouts = new RequestTimeouts(timeout, Pending, node.DescribeDelay);
         retryPauses = new RetryPauses(maxPause, () => node.Now, threads.Timers, runContinuation);
@@ -36,7 +38,7 @@ internal sealed class ClientRequests : IRequestChannel
     private ClientRequests(ClientRequests shared, IRequestThreads threads, TimeSpan maxPause)
     {
         (node, this.threads, runContinuation, closed) = (shared.node, threads, threads.RunContinuation, shared.closed);
-        (Queue, Ids, Pending, Timeouts) = (shared.Queue, shared.Ids, shared.Pending, shared.Timeouts);
+        (Queue, Ids, Pending, Timeouts, report) = (shared.Queue, shared.Ids, shared.Pending, shared.Timeouts, shared.report);
         retryPauses = new RetryPauses(maxPause, () => node.Now, threads.Timers, runContinuation);
         Internal = this;
     }
@@ -96,7 +98,10 @@ internal sealed class ClientRequests : IRequestChannel
             && await Confirm(deadline, cancellationToken).ContinueInline() is { HasResult: false } failed)
             return failed.Map(_ => SessionId.None);
         if (node.State.CommittedMetadata.FindPartNumber(part).Case is not int partNumber)
-            return RequestOutcome<SessionId>.From(FeatureLevels.RefuseInactivePart(node.State, part));
+        {
+            report(new Input.PartRequested(part));
+            return RequestOutcome<SessionId>.From(UpgradeText.RefuseInactivePart(node.State, part));
+        }
 
         var settings = node.State.Settings;
         var payload = new Payload.OpenSession(Ids.Next(partNumber), settings.Limits.MaxSessions)

@@ -27,8 +27,8 @@ internal static class DelayCauses
         state.Configuration.IsVoter(state.Self) ? state.IsVoter : state.Configuration.MemberSet.Contains(state.Self);
 
     private static Seq<string> DescribePendingParts(NodeState state) => toSeq(state.Identity.Info.Parts)
-        .Filter(part => state.LeaderId.IsSome && state.Configuration.Metadata.FindPartNumber(part.Name).IsNone)
-        .Map(part => FeatureLevels.DescribePending(part.Name));
+        .Filter(part => part.IsRequested && state.LeaderId.IsSome && state.Configuration.Metadata.FindPartNumber(part.Name).IsNone)
+        .Map(part => UpgradeText.DescribeInactivePart(part.Name));
 
     private static string DescribeWithoutLeader(NodeState state, TimeSpan duration)
     {

@@ -54,7 +54,7 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
     /// <summary>Says why the cluster cannot take the command yet; null if it can. Committed levels never fall, so null is final.</summary>
     public string? FindMissingLevel(NodeState state, string part) =>
         FeatureLevel > 1 && FeatureLevel > state.CommittedMetadata.GetFeatureLevel(part)
-            ? FeatureLevels.DescribeInactive(state, FeatureLevel, part)
+            ? UpgradeText.DescribeInactiveLevel(state, FeatureLevel, part)
             : null;
 
     private static UInt128 Hash(string text) => BinaryPrimitives.ReadUInt128BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(text)));

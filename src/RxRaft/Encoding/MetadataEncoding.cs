@@ -17,9 +17,8 @@ internal static class MetadataEncoding
         LibraryLevel       = info.LibraryLevel,
         ConfiguredTimeouts = ToProto(info.ConfiguredTimeouts),
         Timeouts           = info.Timeouts == info.ConfiguredTimeouts ? null : ToProto(info.Timeouts),
-        MaxFeatureLevel    = info.MaxFeatureLevel == 1 ? 0 : info.MaxFeatureLevel,
-        Parts              = { ToProto(info.Parts) },
-        HasOnlyParts       = info.HasOnlyParts,
+        Parts              = info.Parts.Equals(NodeInfo.DefaultParts) ? null : ToProto(info.Parts),
+        UpgradeTrial       = (uint)info.UpgradeTrial,
         FeatureLevelLimit  = info.FeatureLevelLimit ?? 0,
         Address            = info.Address ?? "",
         ServesLeaseReads   = info.ServesLeaseReads,
@@ -32,9 +31,8 @@ internal static class MetadataEncoding
             new(proto.ClusterIdentity), new(proto.Disk), proto.StartCount, proto.StartId, ReadLevel(proto.LibraryLevel),
             FromProto(proto.ConfiguredTimeouts), FromProto(proto.Timeouts ?? proto.ConfiguredTimeouts))
         {
-            MaxFeatureLevel   = Math.Max(1, proto.MaxFeatureLevel),
-            Parts             = FromProto(proto.Parts),
-            HasOnlyParts      = proto.HasOnlyParts,
+            Parts             = proto.Parts is null ? NodeInfo.DefaultParts : FromProto(proto.Parts),
+            UpgradeTrial      = (TrialResult)Math.Min(proto.UpgradeTrial, (uint)TrialResult.Failed),
             FeatureLevelLimit = proto.FeatureLevelLimit > 0 ? proto.FeatureLevelLimit : null,
             ServesLeaseReads  = proto.ServesLeaseReads,
             LeaderPriority    = Math.Clamp(proto.LeaderPriority, -1, int.MaxValue - 1) + 1,
@@ -48,12 +46,11 @@ internal static class MetadataEncoding
             LibraryLevel = metadata.LibraryLevel,
             Identity     = metadata.Identity.Value,
             Timeouts     = ToProto(metadata.Timeouts),
-            FeatureLevel = metadata.FeatureLevel == 1 ? 0 : metadata.FeatureLevel,
             Parts        = { ToProto(metadata.Parts) },
-            HasOnlyParts = metadata.HasOnlyParts,
             Pauses       = (uint)metadata.Pauses,
             RestoreIndex = metadata.RestoreIndex.Value,
         };
+        if (metadata.FeatureLevel != 1) proto.FeatureLevel = metadata.FeatureLevel;
         foreach (var (node, disk) in metadata.Disks) proto.Disks.Add(node.Value, disk.Value);
         foreach (var (node, address) in metadata.Addresses) proto.Addresses.Add(node.Value, address);
         foreach (var (node, change) in metadata.AddressChanges)
@@ -69,9 +66,8 @@ internal static class MetadataEncoding
             NodeMap.From(proto.Disks.Select(disk => (new NodeId(disk.Key), new DiskId(disk.Value)))),
             ConfigurationEncoding.ReadSet(proto.Removed))
         {
-            FeatureLevel = Math.Max(1, proto.FeatureLevel),
+            FeatureLevel = proto.HasFeatureLevel ? Math.Max(0, proto.FeatureLevel) : 1,
             Parts        = FromProto(proto.Parts),
-            HasOnlyParts = proto.HasOnlyParts,
             Pauses       = (ClusterPauses)(proto.Pauses & int.MaxValue),
             RestoreIndex = new(proto.RestoreIndex),
             Addresses    = NodeMap.From(proto.Addresses.Select(address => (new NodeId(address.Key), address.Value))),
@@ -101,6 +97,27 @@ internal static class MetadataEncoding
         ReplacedDisks = toSeq(proto.ReplacedDisks.Select(disk => new DiskId(disk))).Strict(),
     };
 
+    public static Proto.PartList ToProto(IReadOnlyList<PartSupport> parts) => new() { Items = { parts.Select(ToProto) } };
+
+    public static IReadOnlyList<PartSupport> FromProto(Proto.PartList parts)
+    {
+        var names = parts.Items.Select(part => part.Name).ToList();
+        names.Remove(PartLevel.Main);
+        RequireValidNames(names);
+        return parts.Items.Select(FromProto).ToValueList();
+    }
+
+    private static Proto.PartSupport ToProto(PartSupport part) => new()
+    {
+        Name            = part.Name,
+        MinFeatureLevel = part.MinFeatureLevel,
+        MaxFeatureLevel = part.MaxFeatureLevel,
+        IsRequested     = part.IsRequested,
+    };
+
+    private static PartSupport FromProto(Proto.PartSupport part) =>
+        new(part.Name, Math.Max(1, part.MinFeatureLevel), Math.Max(1, part.MaxFeatureLevel)) { IsRequested = part.IsRequested };
+
     private static IEnumerable<Proto.PartLevel> ToProto(IReadOnlyList<PartLevel> parts) =>
         parts.Select(part => new Proto.PartLevel { Name = part.Name, FeatureLevel = part.FeatureLevel == 1 ? 0 : part.FeatureLevel });
 
@@ -108,10 +125,14 @@ internal static class MetadataEncoding
     {
         if (parts.Count == 0) return ValueList<PartLevel>.Empty;
 
-        var validNames = parts.Select(part => part.Name).Where(PartLevel.IsValidName).ToHashSet();
-        return parts.Count <= PartLevel.MaxCount && validNames.Count == parts.Count
-            ? parts.Select(part => new PartLevel(part.Name, Math.Max(1, part.FeatureLevel))).ToValueList()
-            : throw new InvalidFrameException("There are too many parts, or the name of one is invalid or repeated");
+        RequireValidNames([.. parts.Select(part => part.Name)]);
+        return parts.Select(part => new PartLevel(part.Name, Math.Max(1, part.FeatureLevel))).ToValueList();
+    }
+
+    private static void RequireValidNames(List<string> parts)
+    {
+        if (parts.Count > PartLevel.MaxCount || parts.Where(PartLevel.IsValidName).Distinct().Count() < parts.Count)
+            throw new InvalidFrameException("There are too many parts, or the name of one is invalid or repeated");
     }
 
     private static Proto.Timeouts ToProto(Timeouts timeouts) => new()

@@ -3,11 +3,12 @@ using System.Linq;
 
 namespace RxRaft;
 
-/// <summary>Checks the parts of a node before it starts, as <see cref="StateMachineValidation"/> checks its main state machine.</summary>
-internal sealed class PartValidation(NodeId node) : IPartVisitor<Unit>
+/// <summary>Checks the state machines of a node before it starts.</summary>
+/// <param name="outboxes">Those that have a handler; null if none needs one.</param>
+internal sealed class PartValidation(NodeId node, IReadOnlyList<HandledOutbox>? outboxes) : IPartVisitor<Unit>
 {
-    /// <exception cref="ArgumentException">A part is wrong; the message names it.</exception>
-    public static void Validate(NodeId node, IReadOnlyList<RaftPart> parts)
+    /// <exception cref="ArgumentException">The list has a null, too many parts, or a name twice.</exception>
+    public static void ValidateList(IReadOnlyList<RaftPart> parts)
     {
         if (parts is null || parts.Any(part => part is null)) throw new ArgumentException("Parts is null, or contains null");
         if (parts.Count > PartLevel.MaxCount)
@@ -17,7 +18,6 @@ internal sealed class PartValidation(NodeId node) : IPartVisitor<Unit>
         {
             if (parts.Count(other => other.Name == part.Name) > 1)
                 throw new ArgumentException($"Two parts have the name '{part.Name}': add each part once, with a name of its own");
-            part.Accept(new PartValidation(node));
         }
     }
 
@@ -25,13 +25,12 @@ internal sealed class PartValidation(NodeId node) : IPartVisitor<Unit>
     {
         try
         {
-            part.StateMachine.RequireValid(featureLevelLimit: null);
+            part.StateMachine.RequireValid();
             new LocalQueries<TState, TCommand, TResult>(node).Offer(part.Queries);
-            if (UnhandledOutboxes.FindDeclared(typeof(TState)) is [var outbox, ..])
-                throw new ArgumentException($"{outbox.Path} is an outbox: move it to the main state machine");
+            if (outboxes is not null) part.StateMachine.RequireOutboxHandlers([.. outboxes.Where(outbox => outbox.Part == part.Name)]);
             return Unit.Default;
         }
-        catch (ArgumentException problem)
+        catch (ArgumentException problem) when (part.Name != PartLevel.Main)
         {
             throw new ArgumentException($"The part '{part.Name}' cannot be used. {problem.Message}", problem);
         }

@@ -17,14 +17,16 @@ public abstract class RaftPart
         Queries = queries.ToValueList();
     }
 
+    private protected RaftPart() => (Name, Queries) = (PartLevel.Main, []);
+
     /// <summary>Identifies the part in the log and in snapshots, so it must never change.</summary>
     public string Name { get; }
 
     /// <summary>The queries and filters that callers may use, at a node and remotely.</summary>
     public IReadOnlyList<RaftQuery> Queries { get; }
 
-    /// <summary>The name with the highest level that the state machine supports.</summary>
-    internal abstract PartLevel MaxLevel { get; }
+    /// <summary>The name with the levels that the state machine supports.</summary>
+    internal abstract PartSupport Support { get; }
 
     internal abstract T Accept<T>(IPartVisitor<T> visitor);
 }
@@ -35,14 +37,15 @@ public abstract class RaftPart
 /// <typeparam name="TResult">Their results.</typeparam>
 /// <remarks>
 /// A part has its own state, sessions, idempotency keys, timers, feature level and feed. It shares the members, the port, the log, the
-/// clocks and the snapshots. It becomes active when all members have it, and cannot be removed again. Until then, reads see its initial
-/// state, and commands are rejected with <see cref="RejectionCause.PartNotActive"/>. A node without an active part stops applying.
+/// clocks and the snapshots. In a running cluster it becomes active with its first command, and cannot be removed after that. Until then,
+/// reads see its initial state. While a member lacks it, commands are rejected with <see cref="RejectionCause.PartNotActive"/>. A node
+/// without an active part stops applying.
 /// </remarks>
 public sealed class RaftPart<TState, TCommand, TResult> : RaftPart
 {
     /// <summary>Defines a part.</summary>
     /// <param name="name">1 to 24 lowercase ASCII letters, digits and hyphens.</param>
-    /// <param name="stateMachine">Follows the rules of every state machine, but can have no outbox.</param>
+    /// <param name="stateMachine">Follows the rules of every state machine.</param>
     /// <param name="queries">The queries and filters that callers may use. They can always read the whole state.</param>
     /// <exception cref="ArgumentException">An argument is null, or the name is invalid.</exception>
     public RaftPart(string name, IStateMachine<TState, TCommand, TResult> stateMachine, params IEnumerable<RaftQuery> queries)
@@ -52,6 +55,9 @@ public sealed class RaftPart<TState, TCommand, TResult> : RaftPart
         StateMachine = stateMachine;
     }
 
+    /// <summary>Defines the main state machine, which is the part without a name.</summary>
+    internal RaftPart(IStateMachine<TState, TCommand, TResult> stateMachine) => StateMachine = stateMachine;
+
     /// <summary>Applies the commands of the part.</summary>
     public IStateMachine<TState, TCommand, TResult> StateMachine { get; }
 
@@ -59,7 +65,7 @@ public sealed class RaftPart<TState, TCommand, TResult> : RaftPart
     /// <remarks>The second argument is the current date at that node, so that a table can show ages.</remarks>
     public Func<TState, DateTimeOffset, IEnumerable<PartTable>> Describe { get; init; } = (_, _) => [];
 
-    internal override PartLevel MaxLevel => new(Name, StateMachine.MaxFeatureLevel);
+    internal override PartSupport Support => PartSupport.Of(Name, StateMachine);
 
     internal override T Accept<T>(IPartVisitor<T> visitor) => visitor.Visit(this);
 }

@@ -32,6 +32,9 @@ internal sealed class StepReader(int maxItems)
             Kind.Bootstrap => new Input.Bootstrap(ReadSingleRequest(step)),
             Kind.TrustStorage => new Input.TrustStorage(ReadSingleRequest(step)),
             Kind.EndPause => new Input.EndPause(ReadSingleRequest(step), TreeCodec.Read<ClusterPauses>(step.Value ?? new())),
+            Kind.FinishUpgrade => new Input.FinishUpgrade(ReadSingleRequest(step)),
+            Kind.UpgradeTried => ReadUpgradeTrial(step),
+            Kind.PartRequested => new Input.PartRequested(TreeCodec.Read<string>(step.Value ?? new())),
             Kind.TakeSnapshot => new Input.TakeSnapshot(ReadSingleRequest(step)),
             Kind.BeginShutdown => new Input.BeginShutdown(ReadSingleRequest(step)),
             Kind.ChangeMembership => new Input.ChangeMembership(
@@ -101,6 +104,12 @@ internal sealed class StepReader(int maxItems)
     {
         var (isStored, isAwaited) = TreeCodec.Read<(bool, bool)>(step.Value ?? new());
         return new(isStored, isAwaited);
+    }
+
+    private static Input.UpgradeTried ReadUpgradeTrial(Journals.Step step)
+    {
+        var (duration, problem) = TreeCodec.Read<(TimeSpan, Option<string>)>(step.Value ?? new());
+        return new(new(step.Index), duration, problem);
     }
 
     private static Input.AlarmChanged ReadAlarmChange(Journals.Step step)

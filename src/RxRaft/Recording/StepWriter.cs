@@ -40,6 +40,10 @@ internal sealed class StepWriter
         Input.Bootstrap(var request) => CreateRequestStep(Kind.Bootstrap, Seq1(request)),
         Input.TrustStorage(var request) => CreateRequestStep(Kind.TrustStorage, Seq1(request)),
         Input.EndPause(var request, var pause) => SetValue(CreateRequestStep(Kind.EndPause, Seq1(request)), TreeCodec.Write(pause)),
+        Input.FinishUpgrade(var request) => CreateRequestStep(Kind.FinishUpgrade, Seq1(request)),
+        Input.UpgradeTried(var index, var duration, var problem) =>
+            SetValue(new() { Kind = Kind.UpgradeTried, Index = index.Value }, TreeCodec.Write((duration, problem))),
+        Input.PartRequested(var part) => SetValue(new() { Kind = Kind.PartRequested }, TreeCodec.Write(part)),
         Input.TakeSnapshot(var request) => CreateRequestStep(Kind.TakeSnapshot, Seq1(request)),
         Input.BeginShutdown(var request) => CreateRequestStep(Kind.BeginShutdown, Seq1(request)),
         Input.ChangeMembership(var request, var change) => SetValue(

@@ -52,8 +52,7 @@ internal static class NewCluster
             {
                 FeatureLevel = configuration.Metadata.FeatureLevel,
                 Parts        = configuration.Metadata.Parts,
-                HasOnlyParts = configuration.Metadata.HasOnlyParts,
-                Pauses       = configuration.Metadata.Pauses,
+                    Pauses       = configuration.Metadata.Pauses,
                 RestoreIndex = configuration.Metadata.RestoreIndex,
             },
         };

@@ -1,4 +1,4 @@
-using System.Linq;
+using System.Collections.Generic;
 using System.Reactive.Concurrency;
 using System.Security.Cryptography;
 
@@ -35,15 +35,13 @@ internal static class NodeBoot
     }
 
     /// <summary>Creates the node's first transition.</summary>
-    public static Transition Boot(
-        RaftNodeOptions options, PersistentState recovered, ulong startId, int maxFeatureLevel, bool hasOnlyParts = false)
+    public static Transition Boot(RaftNodeOptions options, PersistentState recovered, ulong startId, IReadOnlyList<PartSupport> parts)
     {
         var members = options.InitialConfiguration ?? ClusterConfiguration.Empty;
         var minTerm = IsRealRun(options) ? GetMinTerm(options.Settings, DateTimeOffset.UtcNow) : options.Settings.MinTerm;
         var settings = options.Settings with { MinTerm = minTerm };
         return Raft.Boot(
-            options.Id, members, settings, recovered, startId, maxFeatureLevel, options.Transport.Address,
-            options.Simulation.MaxLibraryLevel, [.. options.Parts.Select(part => part.MaxLevel)], hasOnlyParts);
+            options.Id, members, settings, recovered, startId, options.Transport.Address, options.Simulation.MaxLibraryLevel, parts);
     }
 
     /// <summary>The Unix time in milliseconds grows faster than terms do, so it is above those that all voters may have lost.</summary>

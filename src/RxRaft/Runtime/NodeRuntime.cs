@@ -23,9 +23,9 @@ internal sealed class NodeRuntime : IDisposable
 
     /// <summary>Creates a node from its storage. <see cref="Start"/> runs it.</summary>
     /// <param name="options">The options as the user gave them.</param>
-    /// <param name="maxFeatureLevel">The highest feature level of the node's state machine.</param>
+    /// <param name="parts">All state machines of the node.</param>
     /// <exception cref="ArgumentException">An option is wrong; the message names every such option and its value.</exception>
-    public NodeRuntime(RaftNodeOptions options, int maxFeatureLevel = 1, bool hasOnlyParts = false)
+    public NodeRuntime(RaftNodeOptions options, IReadOnlyList<PartSupport> parts)
     {
         NodeOptionsValidation.Validate(options);
         options = NodeBoot.WithDefaults(options);
@@ -33,7 +33,7 @@ internal sealed class NodeRuntime : IDisposable
         (options.Storage as InMemoryStorage)?.SetOwner(options.Id);
         var recovered = options.Storage.Recover();
         var startId = NodeBoot.DrawStartId(options, recovered);
-        var boot = NodeBoot.Boot(options, recovered, startId, maxFeatureLevel, hasOnlyParts);
+        var boot = NodeBoot.Boot(options, recovered, startId, parts);
 
         var queue = new RequestQueue(options.Settings.Limits);
         Threads = NodeThreads.Create(options, queue);
@@ -50,7 +50,7 @@ internal sealed class NodeRuntime : IDisposable
         Senders = new SenderFilter(options.Id, options.Transport);
         View = new LocalNodeView(bootTransition.State, now);
         Clients = new ClientRequests(
-            View, queue, Threads, Threads.Internal, new(startId), options.RequestTimeout, options.Settings.HeartbeatInterval);
+            View, queue, Threads, Threads.Internal, new(startId), options.RequestTimeout, options.Settings.HeartbeatInterval, Report);
         Operators = new OperatorRequests(View, Clients.Pending, Clients.Ids, membership, operatorInputs);
         Observers = new NodeObservers(bootTransition.State, now, Threads.Timers, Threads.Observers, ReportObserverFailure);
         LeaderWork = new LeaderWorkRunner(
@@ -77,8 +77,8 @@ internal sealed class NodeRuntime : IDisposable
     /// <summary>Submits an input that has no answer. Can be called from any thread, also within a step.</summary>
     public void Report(Input input) => reports.OnNext(input);
 
-    /// <summary>Starts the node with this state machine.</summary>
-    public void Start(IStateMachineWorker stateMachine, StateMachineMonitor? monitor = null)
+    /// <summary>Starts the node with its state machines. Without any, it needs no monitor.</summary>
+    public void Start(StateMachineWorker stateMachine, StateMachineMonitor? monitor)
     {
         // Only a state machine uses dates, so other nodes need not compare their clocks.
         if (monitor is not null && wallClock is not null) bootTransition = WallClocks.OnStart(bootTransition, wallClock.Start);

@@ -20,10 +20,7 @@ internal static class ApplyReports
         new(lastApplied, $"it cannot read the snapshot at {snapshot.LastIncluded}. {GetAdvice(failure)}. {Describe(failure)}");
 
     public static Input.ApplyStopped ForMissingPart(string part, LogIndex lastApplied) =>
-        new(lastApplied, $"the cluster uses the part '{part}', which this program lacks. Restart it with a version that adds that part");
-
-    public static Input.ApplyStopped ForNewMainStateMachine(LogIndex lastApplied) =>
-        new(lastApplied, "the cluster has only parts, and cannot get a main state machine. Restart it with yours as a part (AddPart)");
+        new(lastApplied, $"the cluster uses {PartLevel.Describe(part)}, which this program lacks. Restart it with a version that has it");
 
     public static Input.ResultsDropped ForDroppedResults(LogIndex snapshot, DroppedResults dropped, bool wereRead) => new(
         snapshot,

@@ -32,8 +32,7 @@ internal sealed class EarlyUseCheck<TState, TCommand, TResult>(IStateMachine<TSt
     {
         try
         {
-            for (var level = context.FeatureLevel + 1; level <= stateMachine.MaxFeatureLevel; level++)
-                state = stateMachine.UpgradeState(state, level);
+            state = stateMachine.Upgrade(state, context.FeatureLevel, stateMachine.MaxFeatureLevel);
             stateMachine.Apply(state, stateMachine.CommandSerializer.Deserialize(command), context with { IsLookahead = true });
             return true;
         }

@@ -33,13 +33,29 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
     /// <inheritdoc cref="SnapshotPolicy.MaxVerifiedBytes"/>
     public long? MaxVerifiedBytes { get; init; }
 
+    /// <summary>Runs the trials of upgrades. The checks around the other instance are not thread-safe.</summary>
+    public IStateMachine<TState, TCommand, TResult>? TrialMachine { get; init; }
+
     public string Part => part;
+
+    public int MaxFeatureLevel => stateMachine.MaxFeatureLevel;
 
     public TState State => replicatedState.State;
 
     public ApplyContext Context => replicatedState.Context;
 
     public IStateCopy Copy() => new StateCopy<TState, TCommand, TResult>(stateMachine, replicatedState.ReplicatedState, MaxVerifiedBytes);
+
+    public StateUpgrade CaptureUpgrade()
+    {
+        var (machine, state, level) = (TrialMachine ?? stateMachine, State, replicatedState.FeatureLevel);
+        return new(part, MaxFeatureLevel, () =>
+        {
+            // An upgrade that changes objects in place must not damage the real state.
+            var copy = machine.AllowsMutableTypes ? machine.StateSerializer.Deserialize(machine.StateSerializer.ToBytes(state)) : state;
+            return machine.GetNextTimer(machine.Upgrade(copy, level, machine.MaxFeatureLevel)).IsSome;
+        });
+    }
 
     public Input.ApplyStopped? Apply(EntryRun run)
     {

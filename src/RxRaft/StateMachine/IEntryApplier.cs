@@ -8,6 +8,9 @@ internal interface IEntryApplier
     /// <summary>The name of the part, or <see cref="PartLevel.Main"/>.</summary>
     string Part { get; }
 
+    /// <summary>The highest level that the state machine supports.</summary>
+    int MaxFeatureLevel { get; }
+
     /// <summary>The clocks and the index of the last entry.</summary>
     ApplyContext Context { get; }
 
@@ -23,6 +26,9 @@ internal interface IEntryApplier
 
     /// <summary>Returns an immutable copy of all that a snapshot contains.</summary>
     IStateCopy Copy();
+
+    /// <summary>Returns the upgrade of the current state, for a trial.</summary>
+    StateUpgrade CaptureUpgrade();
 
     /// <summary>Replaces the state with its section of a snapshot. Throws if it cannot be read.</summary>
     Option<DroppedResults> Restore(Snapshot snapshot, ReadOnlySequence<byte> section);

@@ -4,24 +4,30 @@ using System.Linq;
 namespace RxRaft;
 
 /// <summary>The state machines of one node. It gives each entry to those that it is for. Not thread-safe.</summary>
-/// <param name="all">The main state machine, and then the parts of this program.</param>
-internal sealed class Replica(params IEntryApplier[] all)
+/// <param name="requests">The clients that wait for results.</param>
+/// <param name="all">The state machines of this program, if it has any.</param>
+internal sealed class Replica(PendingRequests requests, params IEntryApplier[] all)
 {
-    /// <summary>The main state machine and the active parts, by their <see cref="SessionId.PartNumber"/>.</summary>
-    private volatile IEntryApplier[] active = [all[0]];
+    /// <summary>In the order of <see cref="ClusterMetadata.ActiveParts"/>.</summary>
+    private IEntryApplier[] active = [];
+
+    /// <summary>The same by their <see cref="SessionId.PartNumber"/>, and null for a number that is not in use.</summary>
+    private volatile IEntryApplier?[] byNumber = [];
+
+    /// <summary>Those that are not active, or support a higher level.</summary>
+    private IEntryApplier[] upgradable = [];
 
     /// <summary>Why nothing is applied any more; null while the state machines run.</summary>
     private Input.ApplyStopped? stopped;
 
+    private LogIndex lastIndex;
     private int firstWithTimers;
-
-    /// <summary>Whether the main state machine is <see cref="NoStateMachine"/>. Before the first part, snapshots were empty.</summary>
-    public bool HasOnlyParts { get; init; }
+    private bool isTrialDue, isTrialUrgent;
 
     /// <summary>Whether an entry or a snapshot could not be applied. Only <see cref="Restore"/> ends that.</summary>
     public bool HasStopped => stopped is not null;
 
-    private LogIndex LastApplied => stopped?.LastApplied ?? all[0].Context.Index;
+    private LogIndex LastApplied => stopped?.LastApplied ?? lastIndex;
 
     /// <summary>Returns immutable copies of the active state machines, in the order of their sections in a snapshot.</summary>
     public IStateCopy[] Copy() => System.Array.ConvertAll(active, machine => machine.Copy());
@@ -37,9 +43,9 @@ internal sealed class Replica(params IEntryApplier[] all)
         for (var i = 0; i < entries.RunCount && !HasStopped; i++)
         {
             var run = entries.GetRun(i);
-            var owner = run.First.Payload.PartNumber;
-            stopped = owner.IsSome ? ApplyToOwner(run, (int)owner) : ApplyToAll(run);
-            if (run.First.Payload is Payload.CheckState) statesToCheck = Copy();
+            stopped = ActivateFor(run.First) ?? Apply(run);
+            lastIndex += run.Count;
+            if (run.First.Payload is Payload.CheckState) (statesToCheck, isTrialUrgent) = (Copy(), true);
         }
 
         Seq<Input> failedCommands = [];
@@ -69,9 +75,17 @@ internal sealed class Replica(params IEntryApplier[] all)
 
         if (stopped is not null) return Seq1<Input>(stopped);
 
+        lastIndex = snapshot.LastIncluded.Index;
         foreach (var machine in all) machine.Publish(snapshot);
         var report = dropped.Map(Input (results) => ApplyReports.ForDroppedResults(LastApplied, results, wereRead: true));
         return report.ToSeq().Add(new Input.Applied(LastApplied));
+    }
+
+    /// <summary>Queues a trial if a state whose level could rise has changed since the last call.</summary>
+    public void OfferUpgrades(UpgradeTrials trials)
+    {
+        if (isTrialDue && !HasStopped) trials.Enqueue(lastIndex, System.Array.ConvertAll(upgradable, CaptureUpgrade), isTrialUrgent);
+        (isTrialDue, isTrialUrgent) = (false, false);
     }
 
     /// <inheritdoc cref="IEntryApplier.AddWakeUps"/>
@@ -88,7 +102,7 @@ internal sealed class Replica(params IEntryApplier[] all)
 
     /// <summary>Returns a command as text, while it is being applied. Thread-safe.</summary>
     public string FormatCommand(Payload.Command command) =>
-        active.ElementAtOrDefault(command.Request.Session.PartNumber)?.FormatCommand(command.Bytes) ?? "of a new part";
+        byNumber.ElementAtOrDefault(command.Request.Session.PartNumber)?.FormatCommand(command.Bytes) ?? "of a new part";
 
     /// <inheritdoc cref="IEntryApplier.End"/>
     public void End(Exception? reason)
@@ -96,15 +110,30 @@ internal sealed class Replica(params IEntryApplier[] all)
         foreach (var machine in all) machine.End(reason);
     }
 
-    private Input.ApplyStopped? ApplyToOwner(EntryRun run, int number)
-    {
-        if (number >= active.Length) throw new InvariantViolationException($"the entry at {run.First.Index} is for an active part");
+    private StateUpgrade CaptureUpgrade(IEntryApplier machine) => machine.CaptureUpgrade() with { IsActive = active.Contains(machine) };
 
-        var owner = active[number];
+    private Input.ApplyStopped? Apply(EntryRun run)
+    {
+        var part = run.First.Payload.PartNumber;
+        if (part.IsNone) return ApplyToAll(run);
+
+        var number = (int)part;
+        if (number >= byNumber.Length) throw new InvariantViolationException($"the entry at {run.First.Index} is for an active part");
+        if (byNumber[number] is { } owner) return ApplyToOwner(run, owner);
+
+        // A node may ask for a session before it learns from the first entry that the main state machine is not active.
+        foreach (var machine in all) machine.Skip(run);
+        requests.Answer((RequestId)run.First.Payload.RequestId, new RequestOutcome.Unknown());
+        return null;
+    }
+
+    private Input.ApplyStopped? ApplyToOwner(EntryRun run, IEntryApplier owner)
+    {
         if (owner.Apply(run) is { } failure) return failure;
 
         var isFromTimer = run.First.Payload is Payload.Command { Request.HasSession: false };
-        if (isFromTimer) firstWithTimers = number + 1;
+        if (isFromTimer) firstWithTimers = System.Array.IndexOf(active, owner) + 1;
+        foreach (var machine in upgradable) isTrialDue |= machine == owner;
         foreach (var machine in all)
             if (machine != owner) machine.Skip(run);
         return null;
@@ -112,39 +141,50 @@ internal sealed class Replica(params IEntryApplier[] all)
 
     private Input.ApplyStopped? ApplyToAll(EntryRun run)
     {
-        if (run.First.Payload is Payload.Configure(var configuration) && Activate(configuration.Metadata) is { } missing) return missing;
-
+        isTrialDue |= upgradable is not [];
         foreach (var machine in all)
             if (machine.Apply(run) is { } failure) return failure;
         return null;
     }
 
-    /// <returns>Null if this program has all active parts.</returns>
+    /// <remarks>A log that does not begin with a configuration has the default: only the main state machine, at level 1.</remarks>
+    private Input.ApplyStopped? ActivateFor(LogEntry entry) =>
+        entry.Payload is Payload.Configure(var configuration) ? Activate(configuration.Metadata)
+        : lastIndex == LogIndex.Zero ? Activate(ClusterMetadata.Empty)
+        : null;
+
+    /// <returns>Null if this program has all active state machines.</returns>
     private Input.ApplyStopped? Activate(ClusterMetadata metadata)
     {
-        if (metadata.HasOnlyParts && !HasOnlyParts) return ApplyReports.ForNewMainStateMachine(LastApplied);
-
-        var found = new IEntryApplier[1 + metadata.Parts.Count];
-        found[0] = all[0];
-        for (var number = 1; number < found.Length; number++)
+        var found = new IEntryApplier?[1 + metadata.Parts.Count];
+        foreach (var (name, _) in metadata.ActiveParts)
         {
-            var name = metadata.Parts[number - 1].Name;
             if (all.FirstOrDefault(machine => machine.Part == name) is not { } part) return ApplyReports.ForMissingPart(name, LastApplied);
-            found[number] = part;
+            found[(int)metadata.FindPartNumber(name)] = part;
         }
 
-        if (!found.AsSpan().StartsWith(active)) throw new InvariantViolationException("an active part keeps its number for ever");
-        active = found;
+        if (byNumber.Where((machine, number) => machine is not null && machine != found.ElementAtOrDefault(number)).Any())
+            throw new InvariantViolationException("an active state machine keeps its number for ever");
+
+        byNumber = found;
+        active = [.. found.OfType<IEntryApplier>()];
+
+        // After the last upgrade, a trial of nothing ends the alarm of a node that was behind, and has tried old data.
+        var wasUpgradable = upgradable is not [];
+        upgradable = [.. all.Where(machine => machine.MaxFeatureLevel > metadata.GetFeatureLevel(machine.Part))];
+        isTrialDue |= wasUpgradable || upgradable is not [];
         return null;
     }
 
     private Option<DroppedResults> RestoreSections(Snapshot snapshot, Stream bytes)
     {
         Option<DroppedResults> dropped = None;
-        var stored = HasOnlyParts && bytes.Length == 0 ? [] : active;
         var sections = SnapshotSections.Split(bytes.AsLazySequence(), active.Length);
-        for (var i = 0; i < stored.Length; i++) dropped |= stored[i].Restore(snapshot, sections[i]);
-        foreach (var machine in all.Except(stored)) machine.RestoreInitial(snapshot, clocks: all[0].Context);
+        for (var i = 0; i < active.Length; i++) dropped |= active[i].Restore(snapshot, sections[i]);
+
+        // Only commands and timers advance the clocks, so they begin with the first active state machine.
+        var clocks = active is [var first, ..] ? first.Context : default;
+        foreach (var machine in all.Except(active)) machine.RestoreInitial(snapshot, clocks);
         return dropped;
     }
 }

@@ -5,14 +5,16 @@ namespace RxRaft;
 
 /// <summary>Joins the states of several state machines in one snapshot.</summary>
 /// <remarks>
-/// Each section has the <see cref="ReplicatedStateFormat"/>. That of the main state machine comes first, and then those of the
-/// <see cref="ClusterMetadata.Parts"/> of the snapshot's configuration. Each part is followed by its length (8 bytes, little-endian).
+/// Each section has the <see cref="ReplicatedStateFormat"/>. There is one for each of the <see cref="ClusterMetadata.ActiveParts"/> of the
+/// snapshot's configuration, in that order. Each but the first is followed by its length (8 bytes, little-endian).
 /// </remarks>
 internal static class SnapshotSections
 {
     /// <returns>The stored results that were left out, of the first section that has any.</returns>
     public static Option<DroppedResults> Write(IReadOnlyList<IStateCopy> states, IBufferWriter<byte> writer)
     {
+        if (states is []) return None;
+
         var dropped = states[0].Write(writer);
         for (var i = 1; i < states.Count; i++)
         {
@@ -34,7 +36,7 @@ internal static class SnapshotSections
             snapshot = snapshot.Slice(0, sections[i].Start);
         }
 
-        sections[0] = snapshot;
+        if (count > 0) sections[0] = snapshot;
         return sections;
     }
 }

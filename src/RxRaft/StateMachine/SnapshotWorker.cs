@@ -17,8 +17,8 @@ internal sealed class SnapshotWorker(IStorage storage, IScheduler scheduler)
     /// <returns>Emits <see cref="Input.SnapshotTaken"/> or <see cref="Input.SnapshotFailed"/>, after any report of results.</returns>
     public IObservable<Input> Take(IStateCopy[] states, LogPosition last, ClusterConfiguration configuration)
     {
-        if (states[0].LastApplied != last.Index)
-            throw new InvariantViolationException($"the snapshot at {last} has the state at {states[0].LastApplied}");
+        if (states is [var first, ..] && first.LastApplied != last.Index)
+            throw new InvariantViolationException($"the snapshot at {last} has the state at {first.LastApplied}");
 
         Option<DroppedResults> dropped = None;
         foreach (var state in states) state.TakeSample();

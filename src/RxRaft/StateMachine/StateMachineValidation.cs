@@ -10,13 +10,12 @@ internal static class StateMachineValidation
 
     /// <summary>Runs all checks.</summary>
     /// <exception cref="ArgumentException">One has failed; the message says what to change.</exception>
-    public static void RequireValid<TState, TCommand, TResult>(
-        this IStateMachine<TState, TCommand, TResult> stateMachine, int? featureLevelLimit)
+    public static void RequireValid<TState, TCommand, TResult>(this IStateMachine<TState, TCommand, TResult> stateMachine)
     {
         stateMachine.RequireImmutableTypes();
         stateMachine.RequireSerializableState();
         stateMachine.RequireConstantInitialState();
-        stateMachine.RequireValidFeatureLevels(featureLevelLimit);
+        stateMachine.RequireValidFeatureLevels();
     }
 
     /// <remarks>Commands may be mutable, because <c>Apply</c> gets a copy of its own from the log.</remarks>
@@ -79,15 +78,12 @@ internal static class StateMachineValidation
         }
     }
 
-    /// <exception cref="ArgumentException">The state machine has no feature level, or none within the limit.</exception>
-    public static void RequireValidFeatureLevels<TState, TCommand, TResult>(
-        this IStateMachine<TState, TCommand, TResult> stateMachine, int? limit)
+    /// <exception cref="ArgumentException">The state machine has no feature level.</exception>
+    public static void RequireValidFeatureLevels<TState, TCommand, TResult>(this IStateMachine<TState, TCommand, TResult> stateMachine)
     {
         var (min, max) = (stateMachine.MinFeatureLevel, stateMachine.MaxFeatureLevel);
         if (min < 1 || min > max)
             throw new ArgumentException($"MinFeatureLevel is {min}: it must be from 1 to MaxFeatureLevel, {max}", nameof(stateMachine));
-        if (limit < min)
-            throw new ArgumentException($"FeatureLevelLimit is {limit}: it must be at least the state machine's MinFeatureLevel, {min}");
     }
 
     /// <summary>A command may derive from a class without any attribute, or be declared in the assembly of the state machine.</summary>

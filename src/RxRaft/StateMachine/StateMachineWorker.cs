@@ -14,9 +14,10 @@ namespace RxRaft;
 /// <param name="snapshotScheduler">Writes snapshots and computes digests while commands are being applied.</param>
 /// <param name="settings">Has the limits.</param>
 /// <param name="progress">Tells a monitor what the state machines are doing.</param>
+/// <param name="trials">Gets the states whose level could rise.</param>
 internal sealed class StateMachineWorker(
     Replica replica, IStorage storage, PendingRequests requests, IScheduler scheduler, IScheduler snapshotScheduler,
-    ProtocolSettings settings, StateMachineProgress progress) : IStateMachineWorker
+    ProtocolSettings settings, StateMachineProgress progress, UpgradeTrials trials)
 {
     private readonly SnapshotWorker snapshots = new(storage, snapshotScheduler);
     private readonly DigestWorker digests = new(snapshotScheduler);
@@ -32,9 +33,11 @@ internal sealed class StateMachineWorker(
         var progress = new StateMachineProgress();
         var applier = new EntryApplier<TState, TCommand, TResult>(
             stateMachine, requests, states, progress, scheduler, feed: null, new(Limits.Default.IdempotencyLimit, new()));
-        return new(new(applier), storage, requests, scheduler, snapshotScheduler, ProtocolSettings.Default, progress);
+        var trials = new UpgradeTrials(snapshotScheduler, scheduler, () => MonotonicTime.Zero, report: _ => { });
+        return new(new(requests, applier), storage, requests, scheduler, snapshotScheduler, ProtocolSettings.Default, progress, trials);
     }
 
+    /// <returns>The results, such as <see cref="Input.Applied"/>; fails when an invariant is broken.</returns>
     public IObservable<Input> Run(IObservable<StateMachineWorkItem> work) => replica.AddWakeUps(work)
         .Where(TryAdmit)
         .Do(progress.OnQueued)
@@ -44,10 +47,12 @@ internal sealed class StateMachineWorker(
             var results = Process(workItem);
             if (workItem is StateMachineWorkItem.Read read) Interlocked.Add(ref queuedReads, -read.Requests.Count);
             else replica.CheckTimers(isWakeUp: workItem is StateMachineWorkItem.CheckTimers);
+            replica.OfferUpgrades(trials);
             progress.OnCompleted();
             return results;
         })
         .Do(_ => { }, replica.End)
+        .Finally(trials.Dispose)
         .Finally(() => replica.End(reason: null));
 
     /// <summary>The algorithm counts a read only until it is confirmed, but it waits longest here if the state machine is slow.</summary>
@@ -69,7 +74,7 @@ internal sealed class StateMachineWorker(
     private IObservable<Input> Process(StateMachineWorkItem workItem) => workItem switch
     {
         StateMachineWorkItem.Restore(var snapshot, var bytes) => replica.Restore(snapshot, bytes).ToObservable(Scheduler.Immediate),
-        _ when replica.HasStopped => Drop(workItem, requests),
+        _ when replica.HasStopped => Drop(workItem),
         StateMachineWorkItem.Apply apply => Apply(apply),
         StateMachineWorkItem.Read(var reads) => CompleteReads(reads),
         StateMachineWorkItem.CheckTimers => Observable.Empty<Input>(),
@@ -80,11 +85,11 @@ internal sealed class StateMachineWorker(
     private IObservable<Input> Apply(StateMachineWorkItem.Apply workItem)
     {
         var (applied, failedCommands, statesToCheck) = replica.Apply(workItem.Entries);
-        if (replica.HasStopped) Drop(workItem, requests);
+        if (replica.HasStopped) Drop(workItem);
 
         var results = Observable.Return<Input>(applied);
         if (!failedCommands.IsEmpty) results = failedCommands.ToObservable(Scheduler.Immediate).Concat(results);
-        if (statesToCheck is not null && digests.Enqueue(statesToCheck).Case is IObservable<Input> digest)
+        if (statesToCheck is [_, ..] && digests.Enqueue(statesToCheck).Case is IObservable<Input> digest)
             results = results.Concat(digest);
         return results;
     }
@@ -96,7 +101,7 @@ internal sealed class StateMachineWorker(
     }
 
     /// <summary>Ends the requests of a work item that this node cannot do. Other nodes may still apply its commands.</summary>
-    public static IObservable<Input> Drop(StateMachineWorkItem workItem, PendingRequests requests)
+    private IObservable<Input> Drop(StateMachineWorkItem workItem)
     {
         var dropped = workItem is StateMachineWorkItem.Apply(var entries) ? entries.Choose(entry => entry.Payload.RequestId)
             : workItem is StateMachineWorkItem.Read(var reads) ? reads : [];

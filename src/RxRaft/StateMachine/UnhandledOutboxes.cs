@@ -10,9 +10,10 @@ internal interface IOutbox
 }
 
 /// <summary>An outbox for which the host has a handler.</summary>
+/// <param name="Part">The state machine that has it.</param>
 /// <param name="Type">The type of the outbox.</param>
 /// <param name="Select">Returns the outbox of a state; null while the state has none.</param>
-internal sealed record HandledOutbox(Type Type, Func<object?, IOutbox?> Select);
+internal sealed record HandledOutbox(string Part, Type Type, Func<object?, IOutbox?> Select);
 
 /// <summary>Finds the outboxes of a state whose items would wait forever.</summary>
 internal static class UnhandledOutboxes
@@ -29,11 +30,11 @@ internal static class UnhandledOutboxes
 
         throw new ArgumentException(
             $"The outbox {place} has no handler, so its items would wait forever: "
-                + $"call AddOutbox<{type.GenericTypeArguments[0].Name}, THandler> after AddRaft of RxRaft.Hosting",
+                + $"call AddOutbox<{type.GenericTypeArguments[0].Name}, THandler> after AddRaft of RxRaft.Hosting, or within AddPart",
             nameof(stateMachine));
     }
 
-    public static List<DeclaredPart> FindDeclared(Type state) =>
+    private static List<DeclaredPart> FindDeclared(Type state) =>
         DeclaredPart.FindAll(state, "state").FindAll(part => part.Type.IsAssignableTo(typeof(IOutbox)));
 
     private static IEnumerable<Unhandled> FindByName(object? state, IReadOnlyList<HandledOutbox> handled)

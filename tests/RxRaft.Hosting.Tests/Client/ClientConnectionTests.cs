@@ -399,6 +399,8 @@ public sealed class ClientConnectionTests : IDisposable
         public IFeedSender Subscribe(Wire.Subscription request, ClientVersion client, FeedOutput output) =>
             throw new NotSupportedException();
 
+        public RequestOutcome.Rejected? FindRejection(ClientVersion client) => null;
+
         public IRequestHandler GetHandler(string part) => this;
 
         public Reply GetStatus() => new() { Status = new() };

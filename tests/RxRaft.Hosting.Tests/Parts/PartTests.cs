@@ -152,16 +152,88 @@ public sealed class PartTests
         Assert.Contains(test.Cluster[S3].Status.Alarms, alarm => alarm.Message.Contains("main state machine", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Main_state_machine_takes_no_command_before_all_members_have_it(bool hasPart)
+    {
+        using var test = new PartCluster(services => AddProgram(services, hasMain: false));
+        if (hasPart) Write(test, S1, "a");
+
+        test.Deploy(services => AddProgram(services, hasMain: true), S3);
+        AssertRejected(RejectionCause.PartNotActive, "missing at S1", () => Add(test, S3, 1));
+        test.TakeSnapshots();
+        test.Deploy(services => AddProgram(services, hasMain: true), S1, S2);
+
+        Assert.Equal(2, Add(test, S1, 2));
+        test.TakeSnapshots();
+        test.Deploy(services => AddProgram(services, hasMain: true), S2);
+        Assert.Equal(2, Add(test, S2, 0));
+        if (hasPart) Assert.Equal("a", Read(test, S2));
+
+        void AddProgram(IServiceCollection services, bool hasMain)
+        {
+            var raft = AddNode(services, hasMain);
+            if (hasPart) raft.AddPart(Notes.Part);
+        }
+    }
+
     [Fact]
-    public void Node_that_brings_a_main_state_machine_to_a_cluster_of_parts_stops_alone()
+    public void Rollback_to_a_program_without_any_state_machine_raises_alarms_and_keeps_the_data()
+    {
+        using var test = new PartCluster(services => AddMain(services));
+        Add(test, S1, 7);
+
+        test.Deploy(services => services.AddRaft(_ => { }), S1, S2, S3);
+
+        foreach (var node in test.Cluster.Nodes)
+        {
+            Assert.Contains(test.Cluster[node].Status.Alarms, alarm => alarm.Kind == AlarmKind.ApplyStopped);
+            Assert.IsType<RequestOutcome.Rejected>(test.Call(node, (RaftNode own) => own.TakeSnapshotAsync()));
+        }
+        test.Deploy(services => AddMain(services), S1, S2, S3);
+        Assert.Equal(7, Add(test, S2, 0));
+    }
+
+    [Fact]
+    public void Release_can_be_rolled_back_while_its_new_state_machines_have_had_no_command()
     {
         using var test = new PartCluster(services => services.AddRaft(_ => { }).AddPart(Notes.Part));
+        test.Deploy(services => AddMain(services).AddPart(Notes.Part).AddWorkers().AddSettings(), S1, S2, S3);
+        test.Call(S1, (CounterClient counter) => counter.ReadStateAsync());
+        Write(test, S1, "a");
+        test.TakeSnapshots();
 
-        test.Deploy(AddBoth, S3);
+        test.Deploy(services => services.AddRaft(_ => { }).AddPart(Notes.Part), S1, S2, S3);
 
-        Assert.Throws<RaftRequestException>(() => Add(test, S3, 1));
-        Assert.Contains(test.Cluster[S3].Status.Alarms, alarm => alarm.Message.Contains("AddPart", StringComparison.Ordinal));
-        Assert.Equal("a", Write(test, S1, "a"));
+        Assert.Equal("ab", Write(test, S1, "b"));
+    }
+
+    [Fact]
+    public void New_state_machine_that_begins_with_a_timer_needs_no_caller()
+    {
+        using var test = new PartCluster(services => services.AddRaft(_ => { }));
+
+        test.Deploy(services => services.AddRaft(_ => { }, new Ticker(start: 4_999)), S1, S2, S3);
+        test.Advance(70);
+
+        Assert.Equal(5_000, test.Call(S1, (CounterClient counter) => counter.ReadStateAsync()));
+    }
+
+    [Fact]
+    public void Status_shows_the_levels_of_the_parts_of_idle_clients()
+    {
+        using var test = new PartCluster(AddBoth);
+        foreach (var part in new[] { Notes.Part, new("notes", new Notes(maxLevel: 2)) })
+        {
+            var name = $"w{part.StateMachine.MaxFeatureLevel}";
+            test.Use(test.Cluster.AddClient(name, services => services.AddRaftClient(_ => { }).AddPart(part)), (NotesClient own) => own);
+        }
+        test.Advance(2);
+
+        var clients = test.Call(S1, (RaftOperations operations) => operations.GetStatusAsync()).Clients;
+
+        Assert.Equal([("notes", 1), ("notes", 2)], clients.Select(client => (client.Part, client.MaxFeatureLevel)));
     }
 
     [Fact]
@@ -178,7 +250,8 @@ public sealed class PartTests
         Assert.Equal("OLDnew", Write(test, S1, "new"));
         var status = test.Call(S1, (RaftOperations operations) => operations.GetStatusAsync());
         Assert.Equal(1, status.FeatureLevel);
-        Assert.All(status.Members, member => Assert.Equal([new("notes", 2, SnapshotFeatureLevel: 2)], member.Node!.Parts));
+        Assert.All(status.Members, member =>
+            Assert.Equal([new("notes", 2, SnapshotFeatureLevel: 2, MaxFeatureLevel: 2)], member.Node!.Parts));
     }
 
     [Fact]
@@ -251,7 +324,7 @@ public sealed class PartTests
     {
         var twin = new RaftPart<int, int, int>("notes", new Counter());
 
-        var failure = Assert.Throws<ArgumentException>(() => PartValidation.Validate(S1, [Notes.Part, twin]));
+        var failure = Assert.Throws<ArgumentException>(() => PartValidation.ValidateList([Notes.Part, twin]));
 
         Assert.StartsWith("Two parts have the name 'notes'", failure.Message, StringComparison.Ordinal);
     }

@@ -85,16 +85,11 @@ public sealed class StateMachineWorkerTests
         Assert.True(storage.IsCancelled);
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void Snapshot_that_does_not_fit_on_the_disk_fails_without_halting_the_node(bool hasStateMachine)
+    [Fact]
+    public void Snapshot_that_does_not_fit_on_the_disk_fails_without_halting_the_node()
     {
-        IStateMachineWorker worker = hasStateMachine
-            ? StateMachineWorker.Create(
-                ListStateMachine.Instance, new FullStorage(), requests, states,
-                ImmediateScheduler.Instance, ImmediateScheduler.Instance)
-            : new NullStateMachineWorker(new FullStorage(), new PendingRequests(_ => { }));
+        var worker = StateMachineWorker.Create(
+            ListStateMachine.Instance, new FullStorage(), requests, states, ImmediateScheduler.Instance, ImmediateScheduler.Instance);
         var inputs = new List<Input>();
         using var subscription = worker.Run(workItems).Subscribe(inputs.Add);
 

@@ -9,7 +9,7 @@ internal static class ReleaseTroubles
     public static Trouble[] GetTroubles(this Release release) => release switch
     {
         Release.NewLevel => Deploy("a new feature level"),
-        Release.ThrowingMigration => Deploy("a migration that throws"),
+        Release.ThrowingMigration => Deploy("a migration that throws", AlarmKind.UpgradeFailed),
         Release.NewLevelOfPart => Deploy("a new level of a part"),
         Release.NewPart => [.. Deploy("a new part"), Troubles.RollbackWithoutLimit],
         Release.FirstStateMachine => Deploy("a first state machine"),
@@ -17,9 +17,9 @@ internal static class ReleaseTroubles
         _ => throw new ArgumentOutOfRangeException(nameof(release)),
     };
 
-    private static Trouble[] Deploy(string change) =>
+    private static Trouble[] Deploy(string change, params AlarmKind[] alarms) =>
     [
-        Troubles.Upgrade with { Name = $"upgrade to {change}", Weight = 1.5 },
-        Troubles.Rollback with { Name = $"rollback of {change}", Weight = 2 },
+        Troubles.Upgrade with { Name = $"upgrade to {change}", Weight = 1.5, Alarms = alarms },
+        Troubles.Rollback with { Name = $"rollback of {change}", Weight = 2, Alarms = alarms },
     ];
 }

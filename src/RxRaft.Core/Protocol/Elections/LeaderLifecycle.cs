@@ -14,7 +14,7 @@ internal static class LeaderLifecycle
     /// <param name="candidate">Its current role.</param>
     /// <remarks>
     /// Figure 3.1: nextIndex starts directly after the leader's last entry, matchIndex at 0. The first entry of the term
-    /// is a no-op (§6.4), or sets the feature level of a new cluster. As soon as it is committed, all entries before it are committed, too.
+    /// is a no-op (§6.4), or names the state machines of a new cluster. As soon as it is committed, all entries before it are, too.
     /// </remarks>
     public static Transition BecomeLeader(NodeState state, Role.Candidate candidate)
     {
@@ -69,7 +69,7 @@ internal static class LeaderLifecycle
             ? StepDown(state, leader, new StepDownCause.StorageStalled(stallDuration))
             : Replication.SendHeartbeats(state, leader with { StorageProgress = (state.DurableIndex, stallDuration) })
                 .Then(LeadershipTransfer.RetryTransfer).Then(Membership.AdvanceChange).Then(MetadataUpdates.UpdateIfIdle)
-                .Then(RestoredCluster.ConfirmIfJoined).Then(FeatureLevels.RaiseIfPossible).Then(MemberAddresses.RecordIfIdle)
+                .Then(RestoredCluster.ConfirmIfJoined).Then(Upgrades.OnHeartbeat).Then(MemberAddresses.RecordIfIdle)
                 .Then(Availability.Assess).Then(LeaderPreference.TransferIfBetter);
     }
 

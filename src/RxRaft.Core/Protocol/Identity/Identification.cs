@@ -19,18 +19,14 @@ internal static class Identification
     private static readonly TimeSpan ForeignPeerAlarmTime = TimeSpan.FromSeconds(5);
 
     /// <summary>Counts a start of the node, and records what it was started with.</summary>
-    public static Transition OnStart(
-        NodeState state, ulong startId, int maxLibraryLevel, int maxFeatureLevel, IReadOnlyList<PartLevel> parts, bool hasOnlyParts,
-        string? address)
+    public static Transition OnStart(NodeState state, ulong startId, int maxLibraryLevel, IReadOnlyList<PartSupport> parts, string? address)
     {
         var stored = state.Identity.Stored;
         var timeouts = Timeouts.From(state.Settings);
         var info = new NodeInfo(
             stored.Info.Cluster, stored.Info.Disk, stored.Info.StartCount + 1, startId, maxLibraryLevel, timeouts, timeouts)
         {
-            MaxFeatureLevel = maxFeatureLevel,
             Parts = parts,
-            HasOnlyParts = hasOnlyParts,
             FeatureLevelLimit = state.Settings.FeatureLevelLimit,
             ServesLeaseReads = state.Settings.LeaseReads,
             LeaderPriority = state.Settings.LeaderPriority,

@@ -139,6 +139,8 @@ internal static class Proposals
         state.IsServicePaused || WallClocks.MustCommandsWait(state) ? AnswerAll(state, from, proposals, new RequestOutcome.NotLeader(None))
         : SpaceShortage.RejectsCommands(state, leader)
             ? RejectAll(state, from, proposals, SpaceShortage.CreateOutcome(state, leader, isForwarded: from.IsSome))
+        : leader.Requests.FinalTrial is not null
+            ? AnswerAll(state, from, proposals, new RequestOutcome.Busy("the cluster is upgrading its state"))
         : leader.Requests.Transfer.Case is PendingTransfer { IsDraining: false } transfer
             ? HoldProposals(state, leader, transfer, from, Proposal.Unpack(proposals))
         : Compaction.MustEntriesWait(state)
@@ -254,7 +256,8 @@ internal static class Proposals
     {
         var transition = LinearizableReads.AbandonReads(after, leaderRequests)
             .Then(LeadershipTransfer.AbandonTransfer, leaderRequests)
-            .Then(Membership.AbandonChange, leaderRequests);
+            .Then(Membership.AbandonChange, leaderRequests)
+            .Then(Upgrades.AbandonRequest, leaderRequests);
         var unknown = new RequestOutcome.Unknown();
         for (var index = before.CommitIndex.Next; index <= before.Log.LastIndex; index = index.Next)
         {

@@ -42,7 +42,7 @@ internal sealed class Remedies(SwarmRun run)
             case AlarmKind.IdentityRejected or AlarmKind.LogDamaged:
                 run.Operator.ReplaceDisk(node);
                 break;
-            case AlarmKind.ApplyStopped when run.Rollout.HasBegun && !hasChangedRelease:
+            case AlarmKind.ApplyStopped or AlarmKind.UpgradeFailed when run.Rollout.HasBegun && !hasChangedRelease:
                 hasChangedRelease = true;
                 run.Rollout.Deploy(isNext: !node.HasNextRelease);
                 break;

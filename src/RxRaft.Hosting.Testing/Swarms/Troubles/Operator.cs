@@ -80,9 +80,10 @@ internal sealed class Operator(SwarmRun run)
 
     /// <summary>Repeats a request until a node has carried it out, or ends the run.</summary>
     /// <param name="step">Completes the sentence "the operator cannot".</param>
-    public void Require(string step, Func<RaftOperations, Task> request)
+    /// <param name="unless">Whether a failure is the expected result.</param>
+    public void Require(string step, Func<RaftOperations, Task> request, Func<bool>? unless = null)
     {
-        if (!RetryWithRepair(() => TryAtAnyNode(request), StepLimit)) Fail(step);
+        if (!RetryWithRepair(() => TryAtAnyNode(request) || unless?.Invoke() == true, StepLimit)) Fail(step);
     }
 
     /// <summary>Repeats a request at a node that has no troubles.</summary>

@@ -3,6 +3,9 @@ namespace RxRaft.Testing;
 /// <summary>The procedures of operations/upgrading.md. The application has two releases: the first and the next.</summary>
 internal sealed class Rollout(SwarmRun run)
 {
+    /// <summary>The limit that holds whatever is active.</summary>
+    private const int Limit = 1;
+
     /// <summary>For how long the operator watches a release before the next step.</summary>
     private static readonly TimeSpan TrialTime = TimeSpan.FromSeconds(8);
 
@@ -13,22 +16,34 @@ internal sealed class Rollout(SwarmRun run)
 
     private bool IsUpgraded => Site.Members[0].HasNextRelease;
 
+    private bool HasFailed => Site.Members.Exists(node => node.Alarms.Any(alarm => alarm.Kind == AlarmKind.UpgradeFailed));
+
     public void RestartEach() => Roll(Site.Deployed, _ => { });
 
-    public void Upgrade()
+    public void Upgrade(Incident incident)
     {
         if (IsUpgraded) return;
 
-        Deploy(isNext: true, ReadActiveLevel());
-        run.Story.Add("the operator lifts the limit of the feature level");
-        Roll(Site.Members, node => node.FeatureLevelLimit = null);
+        Deploy(isNext: true, Limit);
+        if (incident.Random.NextBool(0.3))
+        {
+            run.Story.Add("the operator restarts the nodes without the limit of the feature level");
+            Roll(Site.Members, node => node.FeatureLevelLimit = null);
+        }
+
+        run.Story.Add("the operator finishes the upgrade");
+        var mayFail = incident.Trouble.Alarms.Contains(AlarmKind.UpgradeFailed);
+        run.Operator.Require("finish the upgrade", operations => operations.FinishUpgradeAsync(), unless: () => mayFail && HasFailed);
+
+        // A later recovery may go back to the old level, and must not be held there.
+        foreach (var node in Site.Members) node.FeatureLevelLimit = null;
     }
 
     public void RollBack(Incident incident, bool holdsLevel)
     {
         if (IsUpgraded) return;
 
-        int? limit = holdsLevel ? ReadActiveLevel() : null;
+        int? limit = holdsLevel ? Limit : null;
         Deploy(isNext: true, limit);
         Deploy(isNext: false, limit);
         if (incident.Random.NextBool(0.5)) return;
@@ -36,27 +51,20 @@ internal sealed class Rollout(SwarmRun run)
         // A second attempt comes days later, and the nodes have compacted their logs by then.
         run.Story.Add("all nodes take a snapshot");
         run.Operator.TakeSnapshots();
-        Upgrade();
+        Upgrade(incident);
     }
 
     /// <summary>Clients get the next release after the nodes, and lose it before them.</summary>
     public void Deploy(bool isNext, int? limit = null)
     {
         HasBegun = true;
-        run.Story.Add($"the operator deploys the {(isNext ? "next" : "first")} release{(limit is null ? "" : $", held at level {limit}")}");
+        run.Story.Add($"the operator deploys the {(isNext ? "next" : "first")} release{(limit is null ? "" : ", and holds the levels")}");
         Roll([.. Site.Deployed.OrderBy(process => process.IsNode != isNext)], process =>
         {
             process.HasNextRelease = isNext;
             process.FeatureLevelLimit = limit;
         });
         run.Wait(TrialTime);
-    }
-
-    /// <summary>The level of the application's own state machine, which is a part if there is no main one.</summary>
-    private int ReadActiveLevel()
-    {
-        var latest = Site.Members.Select(node => Site.Cluster.GetState(node.Node)).MaxBy(state => state.Log.Last)!.Configuration.Metadata;
-        return latest.HasOnlyParts ? latest.Parts.Select(part => part.FeatureLevel).DefaultIfEmpty(1).Max() : latest.FeatureLevel;
     }
 
     private void Roll(List<SwarmProcess> processes, Action<SwarmProcess> change)

@@ -144,8 +144,9 @@ public static class Troubles
     /// <summary>A node starts with an empty disk, and the operator replaces it.</summary>
     public static Trouble LostDisk { get; } = new("lost disk", Disasters.LoseDisk) { IsProcedure = true, IsPossible = HasThreeNodes };
 
-    /// <summary>The operator deploys the next release with a held feature level, and then lifts the limit.</summary>
-    public static Trouble Upgrade { get; } = new("upgrade", incident => incident.Run.Rollout.Upgrade()) { IsProcedure = true };
+    /// <summary>The operator deploys the next release with a held feature level, and then finishes the upgrade.</summary>
+    /// <remarks>An <c>UpgradeState</c> that throws fails the run, unless the trouble lists <see cref="AlarmKind.UpgradeFailed"/>.</remarks>
+    public static Trouble Upgrade { get; } = new("upgrade", incident => incident.Run.Rollout.Upgrade(incident)) { IsProcedure = true };
 
     /// <summary>The operator deploys the next release with a held feature level and rolls it back. Often an upgrade follows.</summary>
     public static Trouble Rollback { get; } =

@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using System.Linq;
 
 namespace RxRaft.Transport;
@@ -16,6 +17,9 @@ internal sealed record ClientVersion(
     /// <summary>A client that says nothing about itself. It is served at every feature level.</summary>
     public static readonly ClientVersion Unknown = FromProto(new());
 
+    /// <summary>The parts that it uses besides the main state machine, for operators. A request may name others.</summary>
+    public IReadOnlyList<PartSupport> Parts { get; init => field = value.ToValueList(); } = ValueList<PartSupport>.Empty;
+
     /// <summary>Describes this process as a client of a state machine.</summary>
     public static ClientVersion Of<TState, TCommand, TResult>(IStateMachine<TState, TCommand, TResult> stateMachine) => new(
         Sanitize(ProgramVersion.Application), Sanitize(ProgramVersion.OfApplication), Sanitize(ProgramVersion.OfLibrary),
@@ -23,7 +27,10 @@ internal sealed record ClientVersion(
 
     public static ClientVersion FromProto(Proto.ClientVersion proto) => new(
         Sanitize(proto.Application), Sanitize(proto.ApplicationVersion), Sanitize(proto.LibraryVersion),
-        Math.Max(0, proto.MinFeatureLevel), Math.Max(0, proto.MaxFeatureLevel));
+        Math.Max(0, proto.MinFeatureLevel), Math.Max(0, proto.MaxFeatureLevel))
+    {
+        Parts = MetadataEncoding.FromProto(proto.Parts ?? new()),
+    };
 
     public Proto.ClientVersion ToProto() => new()
     {
@@ -32,6 +39,7 @@ internal sealed record ClientVersion(
         LibraryVersion = LibraryVersion,
         MinFeatureLevel = MinFeatureLevel,
         MaxFeatureLevel = MaxFeatureLevel,
+        Parts = Parts is [] ? null : MetadataEncoding.ToProto(Parts),
     };
 
     /// <summary>Allows no character that could control a terminal, reverse a line, or look like another column of a table.</summary>

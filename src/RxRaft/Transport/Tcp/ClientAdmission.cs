@@ -31,7 +31,7 @@ internal sealed class ClientAdmission(TransportContext context)
     public bool IsHandlerPromised { get; set; }
 
     /// <summary>Returns how the requests of a client are rejected at the moment because of its version; null if they are served.</summary>
-    public Func<ClientVersion, RequestOutcome.Rejected?> FindRejection { get; set; } = _ => null;
+    public Func<string, ClientVersion, RequestOutcome.Rejected?> FindRejection { get; set; } = (_, _) => null;
 
     /// <summary>The number of clients that are connected.</summary>
     public int Count => connected.Count;

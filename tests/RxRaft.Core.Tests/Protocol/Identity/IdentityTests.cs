@@ -129,22 +129,6 @@ public class IdentityTests
         Assert.Equal(expected, leader.Configuration.Metadata.LibraryLevel);
     }
 
-    [Theory]
-    [InlineData(2, null, 2)]
-    [InlineData(1, null, 1)]
-    [InlineData(3, 1, 1)]
-    [InlineData(4, null, 3)]
-    public void Leader_activates_the_feature_level_that_all_members_allow(int maxOfS3, int? limitOfS3, int expected)
-    {
-        var leader = Leader();
-        leader = leader.WithInfo(leader.Identity.Info with { MaxFeatureLevel = 3 }).Process(new Input.Applied(leader.CommitIndex)).State;
-
-        leader = AnswerHeartbeats(
-            leader, InfoOf(S2) with { MaxFeatureLevel = 4 }, InfoOf(S3) with { MaxFeatureLevel = maxOfS3, FeatureLevelLimit = limitOfS3 });
-
-        Assert.Equal(expected, leader.Configuration.Metadata.FeatureLevel);
-    }
-
     [Fact]
     public void Follower_counts_time_from_the_arrival_of_its_last_command()
     {

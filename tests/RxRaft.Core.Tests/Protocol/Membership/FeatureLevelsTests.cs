@@ -1,63 +1,111 @@
+using static RxRaft.Tests.Releases;
+
 namespace RxRaft.Tests;
 
 /// <summary>When parts and feature levels become active, and what a client is told until then.</summary>
 public sealed class FeatureLevelsTests
 {
-    private const int EnoughHeartbeats = 8;
-
-    private static readonly PartLevel Locks = new("locks", 1), Settings = new("settings", 1);
+    private static readonly PartSupport Main = MainUpTo(1), Locks = LocksUpTo(1) with { IsRequested = true };
+    private static readonly PartSupport Settings = Locks with { Name = "settings" };
 
     private readonly NodeState leader = Given.EstablishedLeader();
 
     [Fact]
-    public void New_cluster_activates_the_common_parts_with_its_first_entry()
+    public void New_cluster_activates_the_common_state_machines_with_its_first_entry()
     {
-        var candidate = AddParts(Given.Candidate(), Locks, Settings).WithMember(S3, info => info with { Parts = [Settings] });
+        var candidate = Given.Candidate().Deploy(Main, Locks, Settings).WithMember(S3, info => info with { Parts = [Settings] });
 
-        Assert.Equal([Settings], candidate.Receive(S2, Messages.VoteGranted(4)).State.Configuration.Metadata.Parts);
+        var first = candidate.Receive(S2, Messages.VoteGranted(4)).State.Configuration.Metadata;
+
+        Assert.Equal(new("settings", 1), Assert.Single(first.ActiveParts));
+    }
+
+    [Fact]
+    public void New_cluster_begins_at_the_lowest_level_of_its_program_if_the_limit_is_below_that()
+    {
+        var candidate = Given.Candidate().Deploy(MainUpTo(4) with { MinFeatureLevel = 3 }).WithLimitAtS3(1);
+
+        Assert.Equal(3, candidate.Receive(S2, Messages.VoteGranted(4)).State.Configuration.Metadata.FeatureLevel);
+    }
+
+    [Theory]
+    [InlineData(2, null, 2)]
+    [InlineData(1, null, 1)]
+    [InlineData(3, 1, 1)]
+    [InlineData(3, 2, 2)]
+    [InlineData(4, null, 3)]
+    public void Leader_activates_the_levels_that_all_members_allow(int maxOfS3, int? limitOfS3, int expected)
+    {
+        var upgraded = leader.Deploy(Main, Locks).RunUpgrade().Deploy(MainUpTo(3), LocksUpTo(3))
+            .WithMember(S3, info => info with { Parts = [MainUpTo(maxOfS3), LocksUpTo(maxOfS3)], FeatureLevelLimit = limitOfS3 });
+
+        var metadata = upgraded.RunUpgrade().Configuration.Metadata;
+
+        Assert.Equal((expected, expected), (metadata.FeatureLevel, metadata.GetFeatureLevel(Locks.Name)));
+    }
+
+    [Fact]
+    public void Limit_that_one_state_machine_has_reached_holds_the_others_too()
+    {
+        var before = leader.Deploy(Main, Locks with { MaxFeatureLevel = 2 }).RunUpgrade();
+
+        var after = before.Deploy(MainUpTo(2), LocksUpTo(3)).WithLimitAtS3(2).RunUpgrade();
+
+        Assert.Equal(before.Configuration.Metadata, after.Configuration.Metadata);
     }
 
     [Fact]
     public void Part_keeps_its_number_when_its_level_rises()
     {
-        var first = AddParts(leader, Locks, Settings).RunHeartbeats(EnoughHeartbeats);
-        var newLocks = Locks with { FeatureLevel = 3 };
+        var first = leader.Deploy(Main, Locks, Settings).RunUpgrade();
 
-        var metadata = AddParts(first, Settings, newLocks).RunHeartbeats(EnoughHeartbeats).Configuration.Metadata;
+        var metadata = first.Deploy(Main, Settings, LocksUpTo(3)).RunUpgrade().Configuration.Metadata;
 
-        Assert.Equal([newLocks, Settings], metadata.Parts);
+        Assert.Equal([new("locks", 3), new("settings", 1)], metadata.Parts);
         Assert.Equal(2, metadata.UpgradeCount);
+    }
+
+    [Fact]
+    public void Part_becomes_active_at_its_first_use_even_if_a_member_is_down()
+    {
+        var unused = leader.Deploy(Main, LocksUpTo(1), Settings with { IsRequested = false }).RunUpgrade();
+
+        var used = unused.Process(new Input.PartRequested(Locks.Name)).State.RunHeartbeats(EnoughHeartbeats, _ => null);
+
+        Assert.IsType<RequestOutcome.Busy>(UpgradeText.RefuseInactivePart(unused, Locks.Name));
+        Assert.Empty(unused.Configuration.Metadata.Parts);
+        Assert.Equal([new("locks", 1)], used.Configuration.Metadata.Parts);
     }
 
     [Theory]
     [InlineData("silent")]
     [InlineData("blocked")]
     [InlineData("behind")]
-    public void Nothing_is_activated_while_a_member_does_not_apply_the_log(string problem)
+    public void No_level_rises_while_a_member_does_not_apply_the_log(string problem)
     {
-        var waiting = AddParts(leader, Locks).RunHeartbeats(20, reply => problem switch
+        var waiting = leader.Deploy(MainUpTo(2)).RunHeartbeats(EnoughHeartbeats, reply => problem switch
         {
             "silent" => null,
             "blocked" => reply.WithLoad(StateMachineLoad.Blocked),
             _ => reply with { Applied = default },
         });
 
-        Assert.Empty(waiting.Configuration.Metadata.Parts);
-        Assert.IsType<RequestOutcome.Busy>(FeatureLevels.RefuseInactivePart(waiting, Locks.Name));
-        Assert.Equal([Locks], waiting.RunHeartbeats(EnoughHeartbeats).Configuration.Metadata.Parts);
+        Assert.Equal(1, waiting.TryUpgrade().State.Configuration.Metadata.FeatureLevel);
+        Assert.Equal(2, waiting.RunUpgrade().Configuration.Metadata.FeatureLevel);
     }
 
     [Theory]
-    [InlineData(false, null, "missing at S3")]
-    [InlineData(true, 1, "FeatureLevelLimit of S3")]
-    public void Rejection_names_the_member_that_holds_a_part_back(bool hasPart, int? limit, string text)
+    [InlineData(false, null, TrialResult.None, "missing at S3")]
+    [InlineData(true, 1, TrialResult.Passed, "FeatureLevelLimit of S3")]
+    [InlineData(true, null, TrialResult.Failed, "UpgradeState fails at S3")]
+    public void Rejection_names_the_member_that_holds_a_part_back(bool hasPart, int? limit, TrialResult trial, string text)
     {
-        var waiting = AddParts(leader, Locks)
-            .WithMember(S3, info => info with { Parts = hasPart ? [Locks] : [], FeatureLevelLimit = limit })
-            .RunHeartbeats(EnoughHeartbeats);
+        var waiting = leader.Deploy(Main, Locks)
+            .WithMember(S3, info => info with { Parts = hasPart ? info.Parts : [Main], FeatureLevelLimit = limit, UpgradeTrial = trial })
+            .RunUpgrade();
 
         Assert.Empty(waiting.Configuration.Metadata.Parts);
-        Assert.Contains(text, Assert.IsType<RequestOutcome.Rejected>(FeatureLevels.RefuseInactivePart(waiting, Locks.Name)).Reason);
+        Assert.Contains(text, Assert.IsType<RequestOutcome.Rejected>(UpgradeText.RefuseInactivePart(waiting, Locks.Name)).Reason);
     }
 
     [Theory]
@@ -66,10 +114,11 @@ public sealed class FeatureLevelsTests
     [InlineData(3, 3, "it will be when all members run")]
     public void Node_says_why_a_level_is_not_active(int maxOfS3, int? limitOfS3, string text)
     {
-        var upgraded = ChangeAll(leader, info => info with { MaxFeatureLevel = 3 })
-            .WithMember(S3, info => info with { MaxFeatureLevel = maxOfS3, FeatureLevelLimit = limitOfS3 });
+        var upgraded = leader.Deploy(MainUpTo(3), LocksUpTo(3))
+            .WithMember(S3, info => info with { Parts = [MainUpTo(maxOfS3), LocksUpTo(maxOfS3)], FeatureLevelLimit = limitOfS3 });
 
-        Assert.Contains(text, FeatureLevels.DescribeInactive(upgraded, 3));
+        Assert.Contains(text, UpgradeText.DescribeInactiveLevel(upgraded, 3, PartLevel.Main));
+        Assert.Contains(text, UpgradeText.DescribeInactiveLevel(upgraded, 3, Locks.Name));
     }
 
     [Theory]
@@ -78,24 +127,12 @@ public sealed class FeatureLevelsTests
     [InlineData(2, false, false)]
     public void New_voter_must_support_all_that_is_active(int level, bool hasPart, bool isAdded)
     {
-        var upgraded = ChangeAll(leader, info => info with { MaxFeatureLevel = 2, Parts = [Locks] })
-            .RunHeartbeats(EnoughHeartbeats)
-            .WithMember(S4, info => info with { MaxFeatureLevel = level, Parts = hasPart ? [Locks] : [] });
+        var upgraded = leader.Deploy(MainUpTo(2), Locks).RunUpgrade()
+            .WithMember(S4, info => info with { Parts = hasPart ? [MainUpTo(level), Locks] : [MainUpTo(level)] });
 
-        var after = upgraded.ChangeMembership(new MembershipChange.Add(S4)).State.RunHeartbeats(EnoughHeartbeats);
+        var after = upgraded.ChangeMembership(new MembershipChange.Add(S4)).State.RunHeartbeats(2 * EnoughHeartbeats);
 
         Assert.Equal(isAdded, after.Configuration.IsVoter(S4));
-    }
-
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void Cluster_has_only_parts_if_all_members_say_so(bool ofS3)
-    {
-        var started = ChangeAll(leader, info => info with { Parts = [Locks], HasOnlyParts = true })
-            .WithMember(S3, info => info with { HasOnlyParts = ofS3 });
-
-        Assert.Equal(ofS3, started.RunHeartbeats(EnoughHeartbeats).Configuration.Metadata.HasOnlyParts);
     }
 
     [Theory]
@@ -109,20 +146,4 @@ public sealed class FeatureLevelsTests
     [InlineData("a~", false)]
     public void Name_of_a_part_has_up_to_24_lowercase_letters_digits_and_hyphens(string name, bool isValid) =>
         Assert.Equal(isValid, PartLevel.IsValidName(name));
-
-    [Theory]
-    [InlineData(1, "held back by the FeatureLevelLimit of S3")]
-    [InlineData(2, "it will be when all members run")]
-    public void Limit_is_named_for_a_part_only_if_the_main_level_has_reached_it(int limitOfS3, string text)
-    {
-        var upgraded = AddParts(leader, Locks with { FeatureLevel = 3 })
-            .WithMember(S3, info => info with { FeatureLevelLimit = limitOfS3 });
-
-        Assert.Contains(text, FeatureLevels.DescribeInactive(upgraded, 3, Locks.Name));
-    }
-
-    private static NodeState AddParts(NodeState state, params PartLevel[] parts) => ChangeAll(state, info => info with { Parts = parts });
-
-    private static NodeState ChangeAll(NodeState state, Func<NodeInfo, NodeInfo> change) =>
-        state.WithMember(S1, change).WithMember(S2, change).WithMember(S3, change);
 }

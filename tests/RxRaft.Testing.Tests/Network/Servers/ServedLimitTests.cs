@@ -159,7 +159,8 @@ public sealed class ServedLimitTests
         var shipped = new ClientVersion(ProgramVersion.Application, ProgramVersion.OfApplication, ProgramVersion.OfLibrary, 2, 3);
         var counts = clients.CountVersions();
         world.Check(counts[shipped] == 1 && counts[new("é_~!", "unknown", "1_", 0, 0)] == 2, "Operators see the versions");
-        world.Check(counts[ClientVersion.Unknown] == 1 && clients.FindRejection(shipped) is not null, "Operators see the versions");
+        world.Check(
+            counts[ClientVersion.Unknown] == 1 && clients.FindRejection(PartLevel.Main, shipped) is not null, "Operators see the versions");
     });
 
     [Fact]

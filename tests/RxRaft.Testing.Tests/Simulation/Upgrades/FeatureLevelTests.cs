@@ -57,7 +57,9 @@ public sealed class FeatureLevelTests
         using var cluster = StartOld();
         cluster.SetFeatureLevelLimit(S2, 1);
         cluster.Deploy(new NewAccount(), S1, S2, S3);
-        Assert.Equal("feature level 2 is held back by the FeatureLevelLimit of S2", cluster.AwaitRejection(Reset(cluster, S1)));
+        Assert.Equal(
+            "feature level 2 is held back by the FeatureLevelLimit of S2, until 'rxraft finish-upgrade'",
+            cluster.AwaitRejection(Reset(cluster, S1)));
 
         cluster.Deploy(new OldAccount(), S1, S2, S3);
 

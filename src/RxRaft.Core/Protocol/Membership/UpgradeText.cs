@@ -1,0 +1,91 @@
+namespace RxRaft.Protocol;
+
+/// <summary>Tells callers and operators why a state machine or a level is not active, as far as one node knows.</summary>
+internal static class UpgradeText
+{
+    private const string Condition = "when all members run and apply the log";
+
+    public static string DescribeLevels(Seq<PartLevel> parts) => string.Join(", ", parts.Map(part => part.Name == PartLevel.Main
+        ? TextFormat.Invariant($"feature level {part.FeatureLevel}")
+        : TextFormat.Invariant($"the part '{part.Name}' at level {part.FeatureLevel}")));
+
+    /// <summary>Returns the outcome of a command for an inactive state machine. It may be repeated if nothing must change.</summary>
+    public static RequestOutcome RefuseInactivePart(NodeState state, string part)
+    {
+        var lacking = FeatureLevels.FindMembers(state, node => node.FindPart(part) is null);
+        var obstacle = lacking.IsEmpty
+            ? FindObstacle(state, FeatureLevels.FindHolders(state))
+            : $"not active, because it is missing at {TextFormat.Nodes(lacking)}: add it to every node";
+        return obstacle.Case is string problem
+            ? new RequestOutcome.Rejected(RejectionCause.PartNotActive, $"{PartLevel.Describe(part)} is {problem}")
+            : new RequestOutcome.Busy(DescribeInactivePart(part));
+    }
+
+    public static string DescribeInactivePart(string part) => $"{PartLevel.Describe(part)} is not active until all members run with it";
+
+    public static string DescribeInactiveLevel(NodeState state, int level, string part)
+    {
+        var members = state.Configuration.MemberSet;
+        var tooOld = members.Filter(member => !state.FindInfo(member).Exists(node => node.GetMaxFeatureLevel(part) >= level));
+        if (!tooOld.IsEmpty)
+            return TextFormat.Invariant(
+                $"{tooOld.Count} of {members.Count} nodes cannot apply level {level} yet: upgrade {TextFormat.Nodes(tooOld)}");
+
+        var holders = FeatureLevels.FindHolders(state).Union(FeatureLevels.FindMembers(state, node => node.FeatureLevelLimit < level));
+        var problem = FindObstacle(state, holders).IfNone($"not active yet: it will be {Condition}");
+        return TextFormat.Invariant($"feature level {level} is {problem}");
+    }
+
+    /// <summary>Returns the line for the status; none if no member supports more than is active, or only unused parts.</summary>
+    public static Option<string> DescribeProgress(NodeState state)
+    {
+        if (!FeatureLevels.FindFailedTrials(state).IsEmpty) return $"Upgrade failed: {DescribeUnfinished(state)}";
+        if (FindOldPrograms(state).Case is string problem) return $"Upgrade in progress: {problem}";
+
+        var holders = FeatureLevels.FindHolders(state);
+        var target = holders.IsEmpty ? FeatureLevels.GetAllowed(state) : FeatureLevels.GetSupported(state);
+        if (target == state.Configuration.Metadata) return None;
+
+        var changes = FeatureLevels.GetChanges(state, target);
+        var levels = changes.IsEmpty ? TextFormat.Invariant($"library level {target.LibraryLevel}") : DescribeLevels(changes);
+        return holders.IsEmpty
+            ? $"Upgrade in progress: {levels} will be active {Condition}"
+            : $"Upgrade held by the FeatureLevelLimit of {TextFormat.Nodes(holders)}: {levels}. "
+                + "When you no longer need a rollback, run 'rxraft finish-upgrade'";
+    }
+
+    /// <summary>Names the members that lack a state machine or a level that another member has.</summary>
+    public static Option<string> FindOldPrograms(NodeState state) => FeatureLevels.GetKnownMembers(state)
+        .Bind(node => toSeq(node.Parts))
+        .Choose(part => FindOldPrograms(state, part))
+        .HeadOrNone();
+
+    /// <summary>Says why the levels have not risen although all members support them.</summary>
+    public static string DescribeUnfinished(NodeState state)
+    {
+        var failed = FeatureLevels.FindFailedTrials(state);
+        return failed.IsEmpty
+            ? $"not all members are ready for the upgrade: repeat the request {Condition}"
+            : $"UpgradeState fails at {TextFormat.Nodes(failed)}, as the log there shows: correct the data or the program, or roll back";
+    }
+
+    public static string DescribeFailure(string problem) =>
+        $"The cluster stays at its feature levels, and serves as before. Correct the data or the program, or roll back. {problem}";
+
+    private static Option<string> FindOldPrograms(NodeState state, PartSupport part)
+    {
+        var tooOld = FeatureLevels.FindMembers(state, node => node.GetMaxFeatureLevel(part.Name) < part.MaxFeatureLevel);
+        if (tooOld.IsEmpty) return None;
+
+        return TextFormat.Invariant($"{PartLevel.Describe(part.Name)} at level {part.MaxFeatureLevel} is missing at ")
+            + $"{TextFormat.Nodes(tooOld)}: deploy the same release to all members";
+    }
+
+    private static Option<string> FindObstacle(NodeState state, Set<Ascending<NodeId>, NodeId> holders)
+    {
+        var failed = FeatureLevels.FindFailedTrials(state);
+        if (!failed.IsEmpty) return $"not active, because UpgradeState fails at {TextFormat.Nodes(failed)}";
+        if (!holders.IsEmpty) return $"held back by the FeatureLevelLimit of {TextFormat.Nodes(holders)}, until 'rxraft finish-upgrade'";
+        return None;
+    }
+}

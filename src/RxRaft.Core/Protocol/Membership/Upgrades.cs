@@ -1,0 +1,153 @@
+using static RxRaft.Protocol.Role;
+
+namespace RxRaft.Protocol;
+
+/// <summary>Activates new state machines when they are first used, and raises levels after a trial on the real data.</summary>
+/// <remarks>
+/// A level is never lowered, and an <c>UpgradeState</c> that throws at a committed entry would stop all nodes. So first each member tries
+/// it in the background, which tests its program. Then the leader lets commands wait and tries it once more, which tests the final states.
+/// </remarks>
+internal static class Upgrades
+{
+    /// <summary>Makes the next step towards higher levels, if there is one.</summary>
+    /// <param name="state">Any node; a leader has just started a round.</param>
+    public static Transition OnHeartbeat(NodeState state)
+    {
+        if (state.Role is not Leader leader) return state.ToTransition();
+        if (leader.Requests.FinalTrial is { } trial) return (state.Now < trial.Deadline ? state : AbandonTrial(state)).ToTransition();
+
+        var hasWork = leader.Requests.Upgrade is not null || FeatureLevels.SupportsMore(state);
+        return hasWork && Membership.IsIdle(state, leader) ? Advance(state, leader) : state.ToTransition();
+    }
+
+    /// <summary>Tells the leader, with the next message, that this node needs a state machine.</summary>
+    public static Transition OnPartRequested(NodeState state, string name)
+    {
+        var info = state.Identity.Info;
+        if (info.FindPart(name) is not { IsRequested: false } wanted) return state.ToTransition();
+
+        var parts = info.Parts.Map(part => part == wanted ? part with { IsRequested = true } : part);
+        return state.WithInfo(info with { Parts = parts.ToValueList() }).ToTransition();
+    }
+
+    /// <summary>Records the result of a trial. If it is the leader's final one and has succeeded, the levels rise.</summary>
+    public static Transition OnUpgradeTried(NodeState state, Input.UpgradeTried trial)
+    {
+        var timed = state with { UpgradeTrialDuration = trial.Duration };
+        var recorded = trial.Problem.Case is string problem
+            ? WithResult(timed, TrialResult.Failed).RaiseAlarm(AlarmKind.UpgradeFailed, UpgradeText.DescribeFailure(problem))
+            : WithResult(timed, TrialResult.Passed).ClearAlarm(AlarmKind.UpgradeFailed);
+        return recorded.Then(EndFinalTrial, trial.Index);
+    }
+
+    /// <summary>Begins an operator's request. All members repeat their trial, because the data may just have been corrected.</summary>
+    public static Transition OnFinishUpgrade(NodeState state, RequestId request)
+    {
+        if (state.Role is not Leader leader) return state.Answer(request, new RequestOutcome.NotLeader(state.LeaderId));
+        if (leader.Requests.Upgrade is not null) return state.Reject(request, RejectionCause.ChangeInProgress, "an upgrade is in progress");
+        if (UpgradeText.FindOldPrograms(state).Case is string problem)
+            return state.Reject(request, RejectionCause.UnsupportedFeatureLevel, problem);
+
+        return StateChecks.StartCheck(Update(state, requests => requests with { Upgrade = new(request, GetTrialDeadline(state)) }));
+    }
+
+    /// <summary>Answers the operator's request when the leader has stepped down.</summary>
+    public static Transition AbandonRequest(NodeState state, LeaderRequests requests) =>
+        requests.Upgrade is { } upgrade ? state.Answer(upgrade.Request, new RequestOutcome.Unknown()) : state.ToTransition();
+
+    private static Transition Advance(NodeState state, Leader leader)
+    {
+        // The first use may come long after the rollout, so it must not need every member.
+        var current = state.Configuration.Metadata;
+        var requested = FeatureLevels.GetRequested(state);
+        var mayActivate = state.Identity.Info.UpgradeTrial == TrialResult.Passed && FeatureLevels.FindFailedTrials(state).IsEmpty;
+        if (requested != current && mayActivate) return Append(state, requested);
+
+        var target = GetTarget(state, leader);
+        if (leader.Requests.Upgrade is { } upgrade && (target == current || state.Now >= upgrade.Deadline))
+            return EndRequest(state, upgrade, isFinished: target == current);
+        if (target == current || !IsTried(state, target)) return WithCheck(state, null).ToTransition();
+
+        var check = leader.Requests.LevelCheck;
+        if (check is null || state.Now > check.Deadline)
+        {
+            var deadline = state.Now + 2 * SlowStorage.GetWriteRoundTimeout(state);
+            return WithCheck(state, new(state.Round, check?.Index ?? state.CommitIndex, deadline)).ToTransition();
+        }
+
+        if (!AreAllReady(state, leader, check)) return state.ToTransition();
+        return FeatureLevels.GetChanges(state, target).IsEmpty ? Append(state, target) : StartFinalTrial(state);
+    }
+
+    private static ClusterMetadata GetTarget(NodeState state, Leader leader) =>
+        leader.Requests.Upgrade is null ? FeatureLevels.GetAllowed(state) : FeatureLevels.GetSupported(state);
+
+    /// <remarks>The library level changes no state, so it needs no trial.</remarks>
+    private static bool IsTried(NodeState state, ClusterMetadata target) =>
+        FeatureLevels.GetChanges(state, target).IsEmpty
+        || FeatureLevels.FindMembers(state, node => node.UpgradeTrial != TrialResult.Passed).IsEmpty;
+
+    /// <remarks>A member that is down, or cannot apply the log, may be the sign of a bad release.</remarks>
+    private static bool AreAllReady(NodeState state, Leader leader, LevelCheck check)
+    {
+        return HasApplied(StateMachineStalls.CreateReport(state))
+            && leader.Followers.Values.ForAll(follower => follower.LastAnsweredRound >= check.Round && HasApplied(follower.Applied));
+
+        bool HasApplied(ApplyProgress progress) => progress.LastApplied >= check.Index && progress.Load != StateMachineLoad.Blocked;
+    }
+
+    /// <remarks>The runtime starts a trial at each <see cref="Payload.CheckState"/>.</remarks>
+    private static Transition StartFinalTrial(NodeState before) => StateChecks.StartCheck(before).Then(state =>
+    {
+        if (state.Log.LastIndex == before.Log.LastIndex) return state.ToTransition();
+
+        var trial = new FinalTrial(state.Log.LastIndex, GetTrialDeadline(state));
+        return Update(state, requests => requests with { FinalTrial = trial, LevelCheck = null }).ToTransition();
+    });
+
+    private static Transition EndFinalTrial(NodeState state, LogIndex triedIndex)
+    {
+        if (state.Role is not Leader { Requests.FinalTrial: { } trial } leader || triedIndex < trial.Index) return state.ToTransition();
+
+        // A member may have restarted with another program meanwhile.
+        var target = GetTarget(state, leader);
+        var mayRaise = Membership.IsIdle(state, leader) && target != state.Configuration.Metadata && IsTried(state, target);
+        var ended = Update(state, requests => requests with { FinalTrial = null });
+        return mayRaise ? Append(ended, target) : ended.ToTransition();
+    }
+
+    /// <summary>Lets commands continue. They will not wait again before the late trial has ended.</summary>
+    private static NodeState AbandonTrial(NodeState state) =>
+        WithResult(Update(state, requests => requests with { FinalTrial = null }), TrialResult.None);
+
+    /// <remarks>An earlier trial may have to end first, and each may take twice as long as the last one.</remarks>
+    private static MonotonicTime GetTrialDeadline(NodeState state) =>
+        state.Now + 2 * SlowStorage.GetWriteRoundTimeout(state) + 4 * state.UpgradeTrialDuration;
+
+    private static Transition Append(NodeState state, ClusterMetadata target)
+    {
+        var appended = Membership.AppendConfiguration(WithCheck(state, null), state.Configuration, target);
+        if (target.LibraryLevel > state.Configuration.Metadata.LibraryLevel)
+            appended = appended.WithReason(new Reason.LibraryLevelRaised(target.LibraryLevel));
+        return FeatureLevels.GetChanges(state, target).Fold(appended, (transition, part) =>
+            transition.WithReason(new Reason.FeatureLevelRaised(part.Name, part.FeatureLevel)));
+    }
+
+    private static Transition EndRequest(NodeState state, PendingUpgrade upgrade, bool isFinished)
+    {
+        var ended = Update(state, requests => requests with { Upgrade = null });
+        var problem = isFinished ? UpgradeText.FindOldPrograms(state) : UpgradeText.DescribeUnfinished(state);
+        return problem.Case is string reason
+            ? ended.Reject(upgrade.Request, RejectionCause.UnsupportedFeatureLevel, reason)
+            : ended.Answer(upgrade.Request, new RequestOutcome.Done());
+    }
+
+    private static NodeState WithResult(NodeState state, TrialResult result) =>
+        state.Identity.Info.UpgradeTrial == result ? state : state.WithInfo(state.Identity.Info with { UpgradeTrial = result });
+
+    private static NodeState WithCheck(NodeState state, LevelCheck? check) =>
+        Update(state, requests => requests with { LevelCheck = check });
+
+    private static NodeState Update(NodeState state, Func<LeaderRequests, LeaderRequests> change) =>
+        state.Role is Leader leader ? state with { Role = leader with { Requests = change(leader.Requests) } } : state;
+}

@@ -1,0 +1,30 @@
+namespace RxRaft.Protocol;
+
+/// <summary>A state machine that a program has, with the feature levels that it supports.</summary>
+/// <param name="Name">The name of the part; empty for the main state machine.</param>
+/// <param name="MinFeatureLevel">Inclusive, from 1.</param>
+/// <param name="MaxFeatureLevel">Inclusive.</param>
+[Experimental("RXRAFT001")]
+public sealed record PartSupport(string Name, int MinFeatureLevel, int MaxFeatureLevel)
+{
+    /// <summary>Whether the node has tried to use the part since its start, and found it inactive. The leader then activates it.</summary>
+    public bool IsRequested { get; init; }
+
+    internal static PartSupport Of<TState, TCommand, TResult>(string name, IStateMachine<TState, TCommand, TResult> stateMachine) =>
+        new(name, stateMachine.MinFeatureLevel, stateMachine.MaxFeatureLevel);
+}
+
+/// <summary>The result of a node's latest trial: it calls <c>UpgradeState</c> for its states, and throws the new states away.</summary>
+/// <remarks>The numbers are part of the formats of messages and storage, and must not change.</remarks>
+[Experimental("RXRAFT001")]
+public enum TrialResult
+{
+    /// <summary>There is no result yet, or nothing to try.</summary>
+    None = 0,
+
+    /// <summary>All states could be upgraded to the highest levels of the node's program.</summary>
+    Passed = 1,
+
+    /// <summary>A call has thrown, or does not return.</summary>
+    Failed = 2,
+}

@@ -1,0 +1,148 @@
+using System.Linq;
+using Microsoft.Extensions.DependencyInjection;
+using static RxRaft.Hosting.Simulation.ServiceCluster;
+using NamesClient = RxRaft.IRaftClient<string, string, int>;
+
+namespace RxRaft.Hosting.Parts;
+
+/// <summary>Upgrades as an operator sees them. Level 2 turns names into lower case, and throws if two of them become equal.</summary>
+public sealed class UpgradeTests : IDisposable
+{
+    private readonly PartCluster test = new(Release(level: 1));
+
+    private RaftStatus Status => test.Call(test.Follower, (RaftOperations operations) => operations.GetStatusAsync());
+
+    public void Dispose() => test.Dispose();
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData(1)]
+    public void Migration_that_throws_leaves_the_cluster_serving_and_the_rollback_works(int? limit)
+    {
+        Set("Acme acme");
+
+        test.Deploy(Release(level: 2, limit), S1, S2, S3);
+
+        Assert.Equal(1, Set("Acme acme Initech"));
+        Assert.StartsWith("Upgrade failed", Status.UpgradeDescription, StringComparison.Ordinal);
+        AssertCannotFinish("UpgradeState fails at S1");
+        test.Deploy(Release(level: 1), S1, S2, S3);
+        Assert.Equal(1, Set("Acme"));
+        Assert.All(Status.Members, member => Assert.Empty(member.Node!.Alarms));
+    }
+
+    [Fact]
+    public void First_upgraded_node_names_the_migration_but_shows_the_data_only_in_its_own_alarm()
+    {
+        Set("Acme acme");
+
+        test.Deploy(Release(level: 2), S1);
+
+        var alarm = Assert.Single(test.Cluster[S1].Status.Alarms);
+        Assert.Matches("UpgradeState of the part 'names' to level 2 fails: ArgumentException.*acme", alarm.Message);
+        Assert.Equal(["UpgradeFailed"], Status.Members[0].Node!.Alarms);
+        Assert.DoesNotContain("acme", Status.Members[0].Node!.Problem, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Level_rises_when_the_data_is_corrected()
+    {
+        Set("Acme acme");
+        test.Deploy(Release(level: 2), S1, S2, S3);
+
+        Set("Acme");
+        test.Advance(5);
+
+        Assert.Equal("acme", test.Call(S1, (NamesClient names) => names.ReadStateAsync()));
+        Assert.Empty(test.Cluster[S1].Status.Alarms);
+    }
+
+    [Fact]
+    public void Bad_data_that_arrives_while_the_level_is_held_raises_the_alarm()
+    {
+        test.Deploy(Release(level: 2, limit: 1), S1, S2, S3);
+
+        Set("Acme");
+        Set("Acme acme");
+        test.Advance(3);
+
+        Assert.All(Status.Members, member => Assert.Equal(["UpgradeFailed"], member.Node!.Alarms));
+    }
+
+    [Theory]
+    [InlineData(0.03)]
+    [InlineData(0.06)]
+    [InlineData(0.1)]
+    [InlineData(0.15)]
+    public void Bad_data_that_arrives_just_before_the_level_rises_stops_no_node(double delay)
+    {
+        test.Deploy(Release(level: 2, limit: 1), S1, S2, S3);
+        Set("Acme");
+        _ = test.Cluster[test.Leader].FinishUpgradeAsync();
+        test.Advance(delay);
+
+        var level = Set("Acme acme");
+        test.Advance(10);
+
+        Assert.Equal(level, Set("Initech"));
+    }
+
+    [Fact]
+    public void Operator_finishes_a_held_upgrade_and_the_same_limit_holds_the_next()
+    {
+        test.Deploy(Release(level: 2, limit: 1), S1, S2, S3);
+        Assert.Matches("held.*'names' at level 2.*finish-upgrade", Status.UpgradeDescription);
+
+        Finish();
+
+        Assert.Null(Status.UpgradeDescription);
+        test.Deploy(Release(level: 3, limit: 1), S1, S2, S3);
+        Assert.Equal(2, Set("acme"));
+    }
+
+    [Fact]
+    public void Upgrade_cannot_be_finished_in_the_middle_of_its_rollout()
+    {
+        test.Deploy(Release(level: 2, limit: 1), S1, S2);
+
+        AssertCannotFinish("missing at S3");
+    }
+
+    [Fact]
+    public void Request_that_was_refused_because_a_member_is_down_has_no_later_effect()
+    {
+        test.Deploy(Release(level: 2, limit: 1), S1, S2, S3);
+        var down = test.Follower;
+        test.Cluster.Kill(down);
+
+        AssertCannotFinish("not all members are ready");
+        test.Deploy(Release(level: 2, limit: 1), down);
+
+        Assert.Equal(1, Set("acme"));
+    }
+
+    private static Action<IServiceCollection> Release(int level, int? limit = null) => services => services
+        .AddRaft(options => options.Settings = options.Settings with { FeatureLevelLimit = limit })
+        .AddPart(new RaftPart<string, string, int>("names", new Names(level)));
+
+    /// <returns>The level at which the command was applied.</returns>
+    private int Set(string names) => test.Call(test.Leader, (NamesClient client) => client.ProposeAsync(names));
+
+    private void Finish() => test.Cluster.Await(test.Use(test.Follower, (RaftOperations operations) => operations.FinishUpgradeAsync()));
+
+    private void AssertCannotFinish(string reason) =>
+        Assert.Contains(reason, Assert.Throws<RaftOperationException>(Finish).Message, StringComparison.OrdinalIgnoreCase);
+
+    private sealed class Names(int level) : JsonStateMachine<string, string, int>
+    {
+        public override string InitialState => "";
+
+        public override int MaxFeatureLevel => level;
+
+        public override string UpgradeState(string state, int featureLevel) =>
+            string.Join(' ', state.Split(' ').ToDictionary(name => name.ToLowerInvariant()).Keys);
+
+        public override (string State, int Result) Apply(string state, string command, ApplyContext context) =>
+            (command, context.FeatureLevel);
+    }
+}

@@ -1,0 +1,63 @@
+using System.Collections.Generic;
+using System.Linq;
+using Microsoft.Reactive.Testing;
+
+namespace RxRaft.Tests;
+
+public sealed class UpgradeTrialsTests : IDisposable
+{
+    private readonly TestScheduler clock = new(), background = new();
+    private readonly List<Input.UpgradeTried> results = [];
+    private readonly UpgradeTrials trials;
+
+    public UpgradeTrialsTests() =>
+        trials = new(background, clock, () => new(new TimeSpan(clock.Clock)), input => results.Add((Input.UpgradeTried)input));
+
+    public void Dispose() => trials.Dispose();
+
+    [Fact]
+    public void Slow_trial_is_followed_by_a_long_pause_and_then_only_by_the_latest_state()
+    {
+        Enqueue(1);
+        CompleteAfter(seconds: 10);
+        Enqueue(2);
+        CompleteAfter(seconds: 180);
+        Enqueue(3);
+        CompleteAfter(seconds: 20);
+
+        Assert.Equal([1ul, 3ul], results.Select(result => result.Index.Value));
+    }
+
+    [Fact]
+    public void Trial_for_which_the_leader_waits_has_no_pause()
+    {
+        Enqueue(1);
+        Advance(seconds: 10);
+        Enqueue(2, skipsPause: true);
+        CompleteAfter(seconds: 1);
+        CompleteAfter(seconds: 1);
+
+        Assert.Equal([1ul, 2ul], results.Select(result => result.Index.Value));
+    }
+
+    [Fact]
+    public void Trial_that_hangs_fails_once_and_takes_no_second_thread()
+    {
+        Enqueue(1);
+        Advance(seconds: 61);
+        Enqueue(2, skipsPause: true);
+        Advance(seconds: 600);
+
+        Assert.Equal("UpgradeState has not returned for 60 s", (string)Assert.Single(results).Problem);
+    }
+
+    private void Enqueue(ulong index, bool skipsPause = false) => trials.Enqueue(new(index), [new("notes", 2, () => false)], skipsPause);
+
+    private void Advance(int seconds) => clock.AdvanceBy(seconds * TimeSpan.TicksPerSecond);
+
+    private void CompleteAfter(int seconds)
+    {
+        Advance(seconds);
+        background.Start();
+    }
+}
