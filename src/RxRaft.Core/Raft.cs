@@ -70,6 +70,7 @@ public static class Raft
     {
         var log = recovered.Log;
         var metadata = recovered.Metadata ?? NodeMetadata.CreateBlank(newDisk);
+        if (!settings.ChecksReplay) metadata = metadata with { ReplayDigest = null };
         var identity = new IdentityState(metadata, new(listedMembers, Deadline: MonotonicTime.Zero), PromiseEnd: MonotonicTime.Zero);
         return new(
             self, recovered.CurrentTerm, recovered.VotedFor, log, CommitIndex: LogIndex.Zero, LastApplied: LogIndex.Zero,
@@ -119,6 +120,7 @@ public static class Raft
         Input.TransferLeadership(var request, var target) => LeadershipTransfer.OnTransferLeadership(state, request, target),
         Input.LeaderWorkChanged(var drainTimeout) => LeaderDrain.OnLeaderWorkChanged(state, drainTimeout),
         Input.DigestComputed(var digest) => StateChecks.OnDigestComputed(state, digest),
+        Input.ReplayDigestComputed(var digest) => ReplayDigests.OnComputed(state, digest),
         Input.StateMachineMeasured(var status) => StateMachineStalls.OnMeasured(state, status),
         Input.StorageMeasured(var status) => SlowStorage.OnMeasured(state, status),
         Input.ProbeStorage => SlowStorage.OnProbeStorage(state),

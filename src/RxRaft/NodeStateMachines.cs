@@ -49,7 +49,10 @@ internal sealed class NodeStateMachines(NodeRuntime runtime) : IPartVisitor<Raft
         var trials = new UpgradeTrials(threads.LeaderWork, threads.Timers, () => runtime.View.Now, runtime.Report);
         var worker = new StateMachineWorker(
             replica, runtime.Options.Storage, runtime.Clients.Pending, threads.StateMachine, threads.Snapshots, runtime.Options.Settings,
-            Progress, trials);
+            Progress, trials)
+        {
+            ReplayCheck = appliers is [] ? null : runtime.CreateReplayCheck(replica, Progress),
+        };
         runtime.Start(worker, appliers is [] ? null : new(Progress, replica.FormatCommand, threads.LeaderWork));
     }
 }

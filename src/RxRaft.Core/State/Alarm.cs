@@ -47,7 +47,8 @@ public enum AlarmKind
 
     /// <summary>
     /// The program is too old for the named entry or snapshot, cannot read it, has run out of memory, or has failed a check of its
-    /// determinism. The node still votes and replicates, but it rejects requests, and its log grows.
+    /// determinism. Or its replay of the log has arrived at another state than before the restart. The node still votes and replicates,
+    /// but it rejects requests, and its log grows.
     /// </summary>
     /// <remarks>
     /// Restart the node with more memory, or with a program that is corrected as the message says. If the node also has the alarm

@@ -66,6 +66,9 @@ public sealed record NodeMetadata(
     /// <summary>The disks of peers that the node saw replaced while it was blank. It takes no first configuration from them.</summary>
     public Seq<DiskId> ReplacedDisks { get; init; }
 
+    /// <summary>The latest digest for <see cref="ProtocolSettings.ChecksReplay"/>; null if there is none.</summary>
+    public ReplayDigest? ReplayDigest { get; init; }
+
     /// <summary>Creates the metadata of a disk on which no node has started yet.</summary>
     internal static NodeMetadata CreateBlank(DiskId disk) =>
         new(NodeInfo.None with { Disk = disk }, Peers: [], PromisedTimeout: TimeSpan.Zero, ClusterConfiguration.Empty);

@@ -40,6 +40,13 @@ public sealed record ProtocolSettings(
     public TimeSpan StateCheckInterval { get; init; } = TimeSpan.FromMinutes(5);
 
     /// <summary>
+    /// Whether the node stores a digest of its state, and stops applying if its log leads to another state after a restart. That finds
+    /// a rule that was changed without a feature level. A start with false deletes the digest, and so accepts the other state.
+    /// Default: true.
+    /// </summary>
+    public bool ChecksReplay { get; init; } = true;
+
+    /// <summary>
     /// The highest feature level that the cluster may activate by itself, from 1. Once any state machine has reached it, all new levels and
     /// parts wait for <c>rxraft finish-upgrade</c>. So 1 keeps a rollback possible with every release. Default: null, no limit.
     /// </summary>

@@ -172,6 +172,10 @@ public abstract record Input
     /// <param name="Digest">The digest. A state machine that has applied several such entries may skip all but the last.</param>
     public sealed record DigestComputed(StateDigest Digest) : Input;
 
+    /// <summary>The state machine has computed a digest that the node must store for its next start.</summary>
+    /// <param name="Digest">It replaces the stored one.</param>
+    public sealed record ReplayDigestComputed(ReplayDigest Digest) : Input;
+
     /// <summary>The snapshot that an <see cref="Effect.TakeSnapshot"/> has requested is durable.</summary>
     /// <remarks>The previous snapshot stays in use until an <see cref="Effect.Persist"/> replaces it.</remarks>
     public sealed record SnapshotTaken(Snapshot Snapshot) : Input;

@@ -46,6 +46,7 @@ internal static class ReplayTranscript
         Input.BeginShutdown(var request) => $"{self}  {request} begins the shutdown",
         Input.TransferLeadership(var request, var target) => $"{self}  {request} requests a leadership transfer to {target}",
         Input.DigestComputed(var digest) => TextFormat.Invariant($"{self}  the state at {digest.Index} has the digest {digest.Value:x16}"),
+        Input.ReplayDigestComputed(var digest) => $"{self}  the digest at {digest.LastApplied.Index} is ready for the next start",
         Input.StateMachineMeasured(var status) => $"{self}  load of the state machine: {status.Load}",
         Input.WallClockChanged => $"{self}  the wall clock was set",
         Input.StorageMeasured(var status) => $"{self}  the storage is {(status.IsSlow ? "slow" : "fast")}",

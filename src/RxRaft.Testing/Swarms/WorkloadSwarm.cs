@@ -67,6 +67,9 @@ internal sealed class WorkloadSwarm<TState, TCommand, TResult>(WorkloadDefinitio
             HasSingleAttempts = plan.RequestTimeout is not null,
         };
         var failure = RunPlan(plan, cluster, faultInjector, workload, commandCheck, feedCheck, preferenceCheck);
+
+        // Nodes that have found a wrong state stop applying. Their alarm then names the cause of the missing progress.
+        if (failure.Exists(found => found.Property == SimulationFailure.Liveness)) failure = alarmCheck.Failure | failure;
         return new(seed, plan.ToString(), cluster.Cluster.Now, getReasons(),
             failure | versions.Failure | workload.Failure | alarmCheck.Failure | leaseCheck.Failure | feedCheck.Failure
             | preferenceCheck.Failure);

@@ -86,6 +86,7 @@ internal static class MetadataEncoding
         foreach (var (node, info) in metadata.Peers) proto.Peers.Add(node.Value, ToProto(info));
         if (metadata.AbandonedDisk.Case is DiskId abandoned) proto.AbandonedDisk = abandoned.Value;
         foreach (var disk in metadata.ReplacedDisks) proto.ReplacedDisks.Add(disk.Value);
+        if (metadata.ReplayDigest is { } digest) proto.ReplayDigest = ToProto(digest);
         return proto;
     }
 
@@ -95,6 +96,7 @@ internal static class MetadataEncoding
     {
         AbandonedDisk = proto.HasAbandonedDisk ? new DiskId(proto.AbandonedDisk) : None,
         ReplacedDisks = toSeq(proto.ReplacedDisks.Select(disk => new DiskId(disk))).Strict(),
+        ReplayDigest  = proto.ReplayDigest is { } digest ? FromProto(digest) : null,
     };
 
     public static Proto.PartList ToProto(IReadOnlyList<PartSupport> parts) => new() { Items = { parts.Select(ToProto) } };
@@ -117,6 +119,18 @@ internal static class MetadataEncoding
 
     private static PartSupport FromProto(Proto.PartSupport part) =>
         new(part.Name, Math.Max(1, part.MinFeatureLevel), Math.Max(1, part.MaxFeatureLevel)) { IsRequested = part.IsRequested };
+
+    private static Proto.ReplayDigest ToProto(ReplayDigest digest)
+    {
+        var proto = new Proto.ReplayDigest { Term = digest.LastApplied.Term.Value, Index = digest.LastApplied.Index.Value };
+        foreach (var part in digest.Parts)
+            proto.Parts.Add(new Proto.PartDigest { Part = part.Part, Declarations = { part.Declarations }, Value = part.Value });
+        return proto;
+    }
+
+    private static ReplayDigest FromProto(Proto.ReplayDigest proto) => new(
+        new(new(proto.Term), new(proto.Index)),
+        toSeq(proto.Parts.Select(part => new PartDigest(part.Part, part.Declarations.ToValueList(), part.Value))).Strict());
 
     private static IEnumerable<Proto.PartLevel> ToProto(IReadOnlyList<PartLevel> parts) =>
         parts.Select(part => new Proto.PartLevel { Name = part.Name, FeatureLevel = part.FeatureLevel == 1 ? 0 : part.FeatureLevel });

@@ -52,6 +52,7 @@ internal sealed class StepWriter
             CreateRequestStep(Kind.TransferLeadership, Seq1(request)), target),
         Input.LeaderWorkChanged(var timeout) => SetValue(new() { Kind = Kind.LeaderWorkChanged }, TreeCodec.Write(timeout)),
         Input.DigestComputed(var digest) => SetValue(new() { Kind = Kind.DigestComputed }, TreeCodec.Write(digest)),
+        Input.ReplayDigestComputed(var digest) => SetValue(new() { Kind = Kind.ReplayDigestComputed }, TreeCodec.Write(digest)),
         Input.StateMachineMeasured(var status) => SetValue(new() { Kind = Kind.StateMachineMeasured }, TreeCodec.Write(status)),
         Input.ObserverFailed(var observable, var exception) =>
             SetValue(new() { Kind = Kind.ObserverFailed }, TreeCodec.Write((observable, exception))),

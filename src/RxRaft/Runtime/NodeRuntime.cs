@@ -20,6 +20,7 @@ internal sealed class NodeRuntime : IDisposable
     private readonly Subject<Input> operatorInputs = new();         // likewise
     private Transition bootTransition;                              // only until the start: it has the whole recovered log
     private StrongBox<Exception?>? stopReason;                      // null while the node runs
+    private ReplayCheck? replayCheck;
 
     /// <summary>Creates a node from its storage. <see cref="Start"/> runs it.</summary>
     /// <param name="options">The options as the user gave them.</param>
@@ -77,6 +78,11 @@ internal sealed class NodeRuntime : IDisposable
     /// <summary>Submits an input that has no answer. Can be called from any thread, also within a step.</summary>
     public void Report(Input input) => reports.OnNext(input);
 
+    /// <summary>Creates the check of these states, before <see cref="Start"/>; null if it is turned off.</summary>
+    public ReplayCheck? CreateReplayCheck(Replica replica, StateMachineProgress progress) => replayCheck = Options.Settings.ChecksReplay
+        ? new(replica, View.State.Identity.Stored.ReplayDigest, Threads.StateMachine, Threads.Snapshots, progress, Report)
+        : null;
+
     /// <summary>Starts the node with its state machines. Without any, it needs no monitor.</summary>
     public void Start(StateMachineWorker stateMachine, StateMachineMonitor? monitor)
     {
@@ -116,12 +122,28 @@ internal sealed class NodeRuntime : IDisposable
     public async Task StopAsync()
     {
         await LeaderWork.Stop(error: null).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (stopReason is null && replayCheck?.CanRecordWithin(Threads.MaxStopDelay) == true)
+        {
+            await StoreLastDigestAsync(replayCheck).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);       // leaves the thread of the node's step
+        }
+
         Dispose();
         await Threads.StopAsync().ConfigureAwait(false);
     }
 
     /// <summary>Stops the node at once, like a process that is killed.</summary>
     public void Dispose() => StopImmediately(reason: null);
+
+    /// <summary>Covers the last commands too, because a new release is the usual reason for a stop.</summary>
+    private async Task StoreLastDigestAsync(ReplayCheck check)
+    {
+        using var timeout = new CancellationTokenSource(Threads.MaxStopDelay);
+        await check.RecordAsync().WaitAsync(timeout.Token).ConfigureAwait(false);
+
+        // An answer waits until the writes before it are durable.
+        await Operators.Submit(request => new Input.BeginShutdown(request), timeout.Token).ConfigureAwait(false);
+    }
 
     private InputSources CollectInputs(IObservable<Input> stateMachineResults, StateMachineMonitor? monitor)
     {
@@ -191,6 +213,7 @@ internal sealed class NodeRuntime : IDisposable
 
         using var scope = Threads.Observers.EnterNode();
         pipeline.Dispose();
+        replayCheck?.Dispose();
         Options.Journal?.StopRecording();
         Observers.OnStopping(View.State);
         View.OnStopped(reason);

@@ -87,6 +87,8 @@ internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDispos
 
     public IScheduler Snapshots => snapshotThread;
 
+    public TimeSpan MaxStopDelay => TimeSpan.FromSeconds(1);
+
     public IRequestThreads Internal { get; }
 
     private bool HasSingleClient => requests.WaitingClients.Value <= 1;

@@ -26,6 +26,14 @@ internal static class ApplyReports
         snapshot,
         TextFormat.Invariant($"{dropped.Count} cannot be {(wereRead ? "read" : "kept")}. The first: {Describe(dropped.FirstFailure)}"));
 
+    /// <remarks>The entry counts as not applied, so that the node gives up a snapshot that would end with it.</remarks>
+    public static Input.ApplyStopped ForDifferentReplay(string part, LogIndex index) => new(
+        index.Previous,
+        $"the log up to {index} now gives {PartLevel.Describe(part)} another state than before the restart. "
+            + "Apply, InitialState or a serializer has changed without a feature level, or is not deterministic. "
+            + "Restart the node with the release that it ran before. "
+            + $"To accept the other state instead, start it once with {nameof(ProtocolSettings.ChecksReplay)}=false");
+
     private static string GetAdvice(Exception failure) =>
         failure is StorageCorruptionException ? "It waits for a snapshot from the leader"
         : LocalFailures.IsLocal(failure) ? "Remove the cause and restart it"

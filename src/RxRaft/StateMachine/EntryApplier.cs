@@ -44,7 +44,8 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
 
     public ApplyContext Context => replicatedState.Context;
 
-    public IStateCopy Copy() => new StateCopy<TState, TCommand, TResult>(stateMachine, replicatedState.ReplicatedState, MaxVerifiedBytes);
+    public IStateCopy Copy() =>
+        new StateCopy<TState, TCommand, TResult>(stateMachine, replicatedState.ReplicatedState, MaxVerifiedBytes) { Part = part };
 
     public StateUpgrade CaptureUpgrade()
     {

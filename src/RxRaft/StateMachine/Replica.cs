@@ -88,6 +88,9 @@ internal sealed class Replica(PendingRequests requests, params IEntryApplier[] a
         (isTrialDue, isTrialUrgent) = (false, false);
     }
 
+    /// <summary>Applies nothing any more, because a state is known to be wrong.</summary>
+    public void Stop(Input.ApplyStopped reason) => stopped = reason;
+
     /// <inheritdoc cref="IEntryApplier.AddWakeUps"/>
     public IObservable<StateMachineWorkItem> AddWakeUps(IObservable<StateMachineWorkItem> work) =>
         all.Aggregate(work, (items, machine) => machine.AddWakeUps(items));

@@ -1,10 +1,14 @@
 using System.Buffers;
+using System.Collections.Generic;
 
 namespace RxRaft;
 
 /// <summary>A <see cref="StateCopy{TState, TCommand, TResult}"/> of any types.</summary>
 internal interface IStateCopy
 {
+    /// <inheritdoc cref="IEntryApplier.Part"/>
+    string Part { get; }
+
     LogIndex LastApplied { get; }
 
     /// <summary>Prepares <see cref="VerifyUnchanged"/>. Call it before the next entry is applied.</summary>
@@ -21,6 +25,12 @@ internal interface IStateCopy
 
     /// <summary>Computes the hashes of the state's types and of its value. Throws if the state machine does.</summary>
     (ulong Schema, ulong Value) ComputeDigest();
+
+    /// <summary>Computes the digest that the next start compares; none if the state machine throws.</summary>
+    Option<PartDigest> ComputeReplayDigest();
+
+    /// <summary>Whether a digest, perhaps of another release, proves that this state machine had another state at this index.</summary>
+    bool Contradicts(PartDigest earlier);
 }
 
 /// <summary>The replicated state of one state machine at one index, for work in the background.</summary>
@@ -31,7 +41,12 @@ internal sealed class StateCopy<TState, TCommand, TResult>(
     private readonly SnapshotVerifier<TState, TCommand, TResult> verifier = new(stateMachine, maxVerifiedBytes);
     private ulong? sample;
 
+    public string Part { get; init; } = PartLevel.Main;
+
     public LogIndex LastApplied => state.LastApplied;
+
+    /// <summary>It must not depend on the current state: a difference could otherwise hide itself.</summary>
+    private Type ComparedType => stateMachine.GetComparedValue(stateMachine.InitialState)?.GetType() ?? typeof(TState);
 
     public void TakeSample() => sample = verifier.SampleIfMutable(state.State);
 
@@ -43,9 +58,33 @@ internal sealed class StateCopy<TState, TCommand, TResult>(
 
     public (ulong Schema, ulong Value) ComputeDigest()
     {
-        // The schema must not depend on the current state: a difference could otherwise hide itself.
-        var comparedType = stateMachine.GetComparedValue(stateMachine.InitialState)?.GetType() ?? typeof(TState);
-        var schema = StableHash.Add(SchemaDigest.Compute(typeof(TState)), SchemaDigest.Compute(comparedType));
+        var schema = StableHash.Add(SchemaDigest.Compute(typeof(TState)), SchemaDigest.Compute(ComparedType));
         return (schema, ValueDigest.Compute(stateMachine.GetComparedValue(state.State)));
+    }
+
+    public Option<PartDigest> ComputeReplayDigest() => ComputeReplayDigest(declarations: null);
+
+    public bool Contradicts(PartDigest earlier) =>
+        earlier.Part == Part && ComputeReplayDigest(earlier.Declarations).Exists(digest => digest.Value != earlier.Value);
+
+    /// <param name="declarations">What the digest covers; by default all that this release declares.</param>
+    private Option<PartDigest> ComputeReplayDigest(IReadOnlyList<int>? declarations)
+    {
+        // An initial state is one of its release's lowest level, also before the log has reached that level.
+        if (state.FeatureLevel < stateMachine.MinFeatureLevel) return None;
+
+        try
+        {
+            var own = PortableSchema.ListDeclarations(typeof(TState), ComparedType);
+            if (declarations is not null && !PortableSchema.Includes(own, declarations)) return None;
+
+            declarations ??= own;
+            var value = ValueDigest.ComputePortable(stateMachine.GetComparedValue(state.State), new(declarations));
+            return new PartDigest(Part, declarations, value);
+        }
+        catch (Exception)
+        {
+            return None;        // snapshots and the comparison between nodes run the same code, and report the cause
+        }
     }
 }

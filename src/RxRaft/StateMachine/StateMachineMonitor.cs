@@ -71,6 +71,8 @@ internal sealed class StateMachineMonitor(
         null => new(),
         _ when activity == StateMachineActivity.Answering =>
             new(new(index, $"the synchronous continuation of the request at {index}")),
+        _ when activity == StateMachineActivity.CheckingReplay =>
+            new(new(index, $"comparing the state at {index} with that before the restart") { IsExpected = true }),
         StateMachineWorkItem.Apply(var entries) => DescribeEntry(entries.Find(entry => entry.Index == index).IfNone(entries[0])),
         StateMachineWorkItem.Read => new(new(LogIndex.Zero, "a read (the function passed to ReadAsync)")),
         StateMachineWorkItem.CheckTimers => new(new(LogIndex.Zero, "a timer (GetNextTimer, or Apply for its command)")),

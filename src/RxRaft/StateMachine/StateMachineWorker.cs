@@ -24,6 +24,9 @@ internal sealed class StateMachineWorker(
     private readonly int maxQueuedReads = settings.Limits.MaxPendingReads;
     private int queuedReads;
 
+    /// <summary>By default a replay is not checked.</summary>
+    public ReplayCheck? ReplayCheck { get; init; }
+
     /// <summary>Creates a worker for one state machine, without timers and without a feed. For tests.</summary>
     /// <param name="states">Gets every state with the index of its entry, and completes when the work ends.</param>
     public static StateMachineWorker Create<TState, TCommand, TResult>(
@@ -84,7 +87,7 @@ internal sealed class StateMachineWorker(
 
     private IObservable<Input> Apply(StateMachineWorkItem.Apply workItem)
     {
-        var (applied, failedCommands, statesToCheck) = replica.Apply(workItem.Entries);
+        var (applied, failedCommands, statesToCheck) = ReplayCheck?.Apply(workItem.Entries) ?? replica.Apply(workItem.Entries);
         if (replica.HasStopped) Drop(workItem);
 
         var results = Observable.Return<Input>(applied);

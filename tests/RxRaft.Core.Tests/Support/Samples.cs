@@ -63,6 +63,7 @@ internal static class Samples
         new Input.ChangeMembership(Request(3), new MembershipChange.Add(S4)) { At = node.Now },
         new Input.TransferLeadership(Request(4), S2) { At = node.Now },
         new Input.DigestComputed(default(StateDigest)) { At = node.Now },
+        new Input.ReplayDigestComputed(new(node.LastLog, [])) { At = node.Now },
         new Input.StateMachineMeasured(new(StateMachineLoad.Blocked, false, new StalledWork(LogIndex.Zero, "a read"))) { At = node.Now },
         new Input.ObserverFailed("Role", "failure") { At = node.Now },
         new Input.WallClockChanged(TimeSpan.FromDays(1)) { At = node.Now },

@@ -98,9 +98,20 @@ public sealed class StateIntegrityTests
     }
 
     [Fact]
+    public void Bad_restore_before_a_replay_stops_the_node()
+    {
+        var cluster = new Cluster<Accounts>(CreateBank(), snapshotEntries: Deposits) { StateMachine = CreateBank(Lossy) };
+
+        cluster.Restart(3);
+
+        Assert.Matches("another state than before the restart.*serializer", Assert.Single(cluster[3].State.Alarms).Message);
+    }
+
+    [Fact]
     public void Bad_restore_in_an_idle_cluster_raises_an_alarm_until_the_states_agree()
     {
         var cluster = new Cluster<Accounts>(CreateBank(), snapshotEntries: Deposits) { StateMachine = CreateBank(Lossy) };
+        cluster.ChecksReplay = false;       // S3 would otherwise notice it by itself
 
         cluster.Restart(3);
         Assert.Contains("S3 differs from that of S1", Assert.Single(cluster[3].State.Alarms).Message, StringComparison.Ordinal);
@@ -198,6 +209,8 @@ public sealed class StateIntegrityTests
 
         public Bank<TState> StateMachine { get; set; }
 
+        public bool ChecksReplay { get; set; } = true;
+
         /// <summary>All alarms that any node has published.</summary>
         public List<Alarm> Alarms { get; } = [];
 
@@ -214,7 +227,7 @@ public sealed class StateIntegrityTests
                     InitialConfiguration = ClusterConfiguration.Of(1, 2, 3),
                     Transport = network.Connect(new(id)),
                     Storage = storages[id - 1],
-                    Settings = settings,
+                    Settings = settings with { ChecksReplay = ChecksReplay },
                     Scheduler = scheduler,
                 }, StateMachine);
                 nodes[id].Alarms.Subscribe(alarms => Alarms.AddRange(alarms));

@@ -135,9 +135,11 @@ internal static class Compaction
         return state.Log.ConfigurationAt(state.CommitIndex).IsEmpty ? state.ToTransition() : StartSnapshot(state);
     }
 
-    /// <summary>Starts a snapshot of all committed entries. No other one may be in progress.</summary>
+    /// <summary>Starts a snapshot of all committed entries, unless a replay is still unchecked. No other one may be in progress.</summary>
     public static Transition StartSnapshot(NodeState state)
     {
+        if (ReplayDigests.IsCheckAhead(state)) return state.ToTransition();
+
         // The state machine's queue already contains all entries up to the commit index. So the snapshot includes them.
         var lastIncluded = state.Log.PositionAt(state.CommitIndex);
         var takeSnapshot = new Effect.TakeSnapshot(lastIncluded, state.Log.ConfigurationAt(lastIncluded.Index));

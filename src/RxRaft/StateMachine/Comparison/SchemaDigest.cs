@@ -11,18 +11,22 @@ namespace RxRaft;
 /// </remarks>
 internal static class SchemaDigest
 {
-    /// <summary>The version of the rules of <see cref="ValueDigest"/>.</summary>
-    private const ulong Version = 1;
+    /// <summary>The version of the rules of <see cref="ValueDigest"/> and <see cref="PortableSchema"/>.</summary>
+    public const ulong Version = 1;
 
     private static readonly ConcurrentDictionary<Type, ulong> Digests = new();
 
-    public static ulong Compute(Type type) => Digests.GetOrAdd(type, static root =>
+    public static ulong Compute(Type type) =>
+        Digests.GetOrAdd(type, static root => FindTypes(root).Select(ComputeForDeclaration).Order().Aggregate(Version, StableHash.Add));
+
+    /// <summary>Returns a type and all types that it can contain.</summary>
+    public static IReadOnlyCollection<Type> FindTypes(Type root)
     {
         var types = new System.Collections.Generic.HashSet<Type> { root };
         Type[] added = [root];
         for (var level = 0; level < DeclaredPart.MaxLevels; level++) added = [.. added.SelectMany(GetContainedTypes).Where(types.Add)];
-        return types.Select(ComputeForDeclaration).Order().Aggregate(Version, StableHash.Add);
-    });
+        return types;
+    }
 
     private static ulong ComputeForDeclaration(Type type) => StableHash.Compute(type.Name + string.Concat(type.IsEnum
         ? Enum.GetValues(type).Cast<Enum>().Select(value => $" {value}={value:D}")

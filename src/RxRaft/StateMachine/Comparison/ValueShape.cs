@@ -4,9 +4,11 @@ using System.Collections.Generic;
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using System.Linq;
+using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.Json.Serialization;
 
 namespace RxRaft;
 
@@ -41,6 +43,9 @@ internal sealed class ValueShape
     /// <summary>Whether the value itself cannot be changed in place; its parts are judged separately. False if unknown.</summary>
     public bool IsImmutable { get; private init; }
 
+    /// <summary>Whether members count by their names instead of their positions. See <see cref="PortableSchema"/>.</summary>
+    public bool HasNamedMembers { get; private init; }
+
     public static ValueShape For(Type type) => Shapes.GetOrAdd(type, Create);
 
     /// <summary>Returns the shape of a value. A read-only view is replaced by the collection behind it, which has the comparer.</summary>
@@ -49,6 +54,16 @@ internal sealed class ValueShape
         var shape = For(value.GetType());
         return shape.Kind is { IsWrapper: true } kind ? Of(kind.Unwrap(value)) : (value, shape);
     }
+
+    /// <summary>Returns a shape with only some members, and without the class and the comparer of a collection.</summary>
+    public ValueShape WithNamedMembers(Func<ValueMember, bool> isIncluded, bool keepsTypeName) => new()
+    {
+        HasNamedMembers = true,
+        Members = [.. Members.Where(isIncluded)],
+        TypeDigest = keepsTypeName ? TypeDigest : 0,
+        GetItems = GetItems,
+        IsOrdered = IsOrdered,
+    };
 
     /// <summary>Explains why a value, without its parts, would behave differently on another machine; null if it would not.</summary>
     public string? FindMachineDependence(object value) => value is DateTime { Kind: DateTimeKind.Local }
@@ -71,7 +86,8 @@ internal sealed class ValueShape
     {
         if (ScalarDigests.Find(type) is { } digest)
             return new() { GetScalarDigest = digest, IsImmutable = IsImmutableScalar(type) };
-        if (type == typeof(JsonElement) || type.IsAssignableTo(typeof(JsonNode))) return new() { Members = [new("Json", type, ReadJson)] };
+        if (type == typeof(JsonElement) || type.IsAssignableTo(typeof(JsonNode)))
+            return new() { Members = [new("Json", type, ReadJson, "Json")] };
         if (type.IsAssignableTo(typeof(IEnumerable))) return CreateForCollection(type);
         if (IsOneOf(type, typeof(Memory<>), typeof(ReadOnlyMemory<>)) && type.GetMethod(nameof(Memory<>.ToArray)) is { } toArray)
             return new() { GetItems = value => (IEnumerable)toArray.Invoke(value, null)!, IsOrdered = true };
@@ -134,7 +150,8 @@ internal sealed class ValueShape
             else if (hasSameType && !isRecursive) read = value => member.Field.GetValue(value) ?? ReadProperty(member, value);
         }
 
-        return new(member.Name, type, read);
+        var renaming = (member.Property ?? (MemberInfo)member.Field).GetCustomAttribute<JsonPropertyNameAttribute>();
+        return new(member.Name, type, read, renaming?.Name ?? member.Name);
     }
 
     /// <summary>Reads the property, which has the same value whether or not its field has been filled.</summary>
@@ -144,7 +161,7 @@ internal sealed class ValueShape
         {
             return member.Property!.GetValue(value);
         }
-        catch (System.Reflection.TargetInvocationException)
+        catch (TargetInvocationException)
         {
             return member.Field.GetValue(value);                        // for example, the average of no items
         }
@@ -164,4 +181,7 @@ internal sealed class ValueShape
 }
 
 /// <summary>A named part of a value, with the function that reads it from that value.</summary>
-internal sealed record ValueMember(string Name, Type Type, Func<object, object?> Read);
+internal sealed record ValueMember(string Name, Type Type, Func<object, object?> Read, string SerializedName)
+{
+    public int NameHash { get; } = PortableSchema.Hash(SerializedName);
+}

@@ -96,6 +96,8 @@ public sealed class DocumentedChangeTests
         /// <summary>Restarts a node, and then checks its state and its stored results.</summary>
         public void Deploy(NodeId node, IRelease release)
         {
+            // A node that will replay its log gets the time to store the digest with which it checks that replay.
+            if (cluster.Options.Settings.Snapshots == SnapshotPolicy.Default) cluster.RunFor(TimeSpan.FromSeconds(1.1));
             Start(node, release);
             Check(node);
         }

@@ -81,11 +81,11 @@ public sealed class MissingMembersTests
     [Fact]
     public void Command_that_fails_with_any_state_does_not_stop_an_upgrade()
     {
-        var node = cluster.Start(new DelegateStateMachine<Old, Old>(
-            () => new(0), (_, command) => throw new ArgumentNullException(nameof(command)))
-        {
-            Upgrade = state => state,
-        });
+        static Old Apply(Old state, Old command) => command.Value < 0 ? throw new ArgumentNullException(nameof(command)) : command;
+        var before = cluster.Start(new DelegateStateMachine<Old, Old>(() => new(0), Apply));
+        Assert.Throws<CommandFailedException>(() => cluster.Await(before.ProposeAsync(new(-1))));
+
+        var node = cluster.Start(new DelegateStateMachine<Old, Old>(() => new(0), Apply) { Upgrade = state => state });
 
         Assert.Equal(2, node.Status.SnapshotFeatureLevel);
     }

@@ -1,0 +1,151 @@
+using System.IO;
+using System.Linq;
+using System.Reactive.Linq;
+using System.Threading.Tasks;
+using static RxRaft.Tests.Deployments;
+
+namespace RxRaft.Tests;
+
+public sealed class ReplayCheckTests : IDisposable
+{
+    private readonly WalletCluster test = new();
+
+    public ReplayCheckTests() => test.Pay(100, -5);
+
+    private string Alarm => test.Main.Status.Alarms.Single(alarm => alarm.Kind == AlarmKind.ApplyStopped).Message;
+
+    [Fact]
+    public void Changed_rule_is_noticed_after_all_nodes_were_stopped()
+    {
+        test.RestartAll(Wallet.Changed);
+
+        Assert.Equal([S1, S2, S3], test.Stopped);
+        Assert.Matches("the main state machine another state.*the release that it ran before", Alarm);
+        Assert.Throws<RaftRequestException>(() => test.ReadBalance());
+    }
+
+    [Fact]
+    public void Changed_rule_stops_only_the_first_node_of_a_rollout()
+    {
+        test.Restart(Wallet.Changed, S3);
+        test.Pay(-5);
+
+        Assert.Equal([S3], test.Stopped);
+        Assert.Equal(90, test.ReadBalance());
+    }
+
+    [Fact]
+    public void Changed_rule_of_a_part_is_noticed()
+    {
+        test.AddPart();
+        test.Pay(test.Main.GetPart(test.Part!), "Acme", 100, -5);
+
+        test.Part = Wallet.Changed.AsPart();
+        test.RestartAll(new Wallet());
+
+        Assert.Contains("the part 'wallet' another state", Alarm, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Changed_rule_is_noticed_after_a_snapshot()
+    {
+        test.TakeSnapshot();
+        test.Pay(-5);
+
+        test.Restart(Wallet.Changed, S1);
+
+        Assert.Equal([S1], test.Stopped);
+    }
+
+    [Fact]
+    public void Another_restart_does_not_accept_the_other_state()
+    {
+        test.RestartAll(Wallet.Changed);
+        test.RestartAll(Wallet.Changed);
+
+        Assert.Equal([S1, S2, S3], test.Stopped);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void Previous_release_brings_the_state_back_although_a_snapshot_or_a_level_was_due(int level)
+    {
+        test.Configure = settings => settings with { Snapshots = new() { Entries = 1, TrailingEntries = 0 } };
+        test.RestartAll(new Wallet { GetAmount = Wallet.Changed.GetAmount, Levels = (1, level) });
+
+        test.RestartAll(new Wallet());
+
+        Assert.Empty(test.Stopped);
+        Assert.Equal(95, test.ReadBalance());
+    }
+
+    [Fact]
+    public void One_start_without_the_check_accepts_the_other_state()
+    {
+        test.Configure = settings => settings with { ChecksReplay = false };
+        test.RestartAll(Wallet.Changed);
+
+        test.Configure = settings => settings;
+        test.RestartAll(Wallet.Changed);
+
+        Assert.Empty(test.Stopped);
+        Assert.Equal(105, test.ReadBalance());
+    }
+
+    [Theory]
+    [InlineData(0, 0, 0)]
+    [InlineData(100, 4, 5)]
+    public void Digest_is_stored_at_most_once_a_second_and_only_after_commands(int commands, int min, int max)
+    {
+        var count = 0;
+        using var counter = test.Cluster.Events.OfType<SimulationEvent.Stepped>()
+            .Where(step => step.Node == S1).Select(step => step.Transition.State.Identity.Stored.ReplayDigest)
+            .DistinctUntilChanged().Skip(1).Subscribe(_ => count++);
+
+        for (var i = 0; i < commands; i++)
+            test.Cluster.Schedule(TimeSpan.FromMilliseconds(45 * i), () => _ = test.Main.ProposeAsync(new("Acme", 1)));
+        test.Cluster.RunFor(TimeSpan.FromSeconds(10));
+
+        Assert.InRange(count, min, max);
+    }
+
+    /// <summary>On real threads, because a stop does not wait in virtual time.</summary>
+    [Fact]
+    public async Task Node_that_stops_right_after_a_command_has_its_digest_on_the_disk()
+    {
+        var directory = Directory.CreateTempSubdirectory();
+        try
+        {
+            await RunOnDisk(directory, new Wallet(), node => node.ProposeAsync(new("Acme", -5)));
+
+            await RunOnDisk(directory, Wallet.Changed, async node =>
+            {
+                await Assert.ThrowsAsync<RaftRequestException>(() => node.ReadAsync(state => state));
+                Assert.Contains(node.Status.Alarms, alarm => alarm.Message.Contains("another state", StringComparison.Ordinal));
+            });
+        }
+        finally
+        {
+            directory.Delete(recursive: true);
+        }
+    }
+
+    public void Dispose() => test.Dispose();
+
+    private static async Task RunOnDisk(DirectoryInfo directory, Wallet release, Func<RaftNode<Balances, Payment, int>, Task> use)
+    {
+        var members = ClusterConfiguration.Of(1);
+        using var storage = FileStorage.Open(directory.FullName, new("wallet"), S1);
+        var options = new RaftNodeOptions
+        {
+            Id = S1,
+            InitialConfiguration = members,
+            Transport = new InMemoryNetwork(members).Connect(S1),
+            Storage = storage,
+            Settings = ProtocolSettings.Paper,
+        };
+        await using var node = RaftNode.Start(options, release);
+        await use(node);
+    }
+}
