@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
+using System.Reactive.Concurrency;
 using RxRaft;
+using RxRaft.Storage;
 using RxRaft.Testing;
 
 namespace Examples;
@@ -68,6 +70,25 @@ public sealed class UpgradeExample
             new WorkloadDefinition<Holder, AcquireV2, bool>(
                 new LockServiceV2(), (random, _, _) => new($"client {random.NextInt(3)}", second, random.NextBool(0.2) ? true : null)));
         // end
+    }
+
+    [Fact]
+    public async Task New_version_is_safe_with_a_backup()
+    {
+        var options = SimulatedClusterOptions.Create(nodes: 1, seed: 1).WithStateMachine(new LockService());
+        using var cluster = new SimulatedCluster(options, new HistoricalScheduler()).Start();
+        var node = cluster.GetNode<Holder, Acquire, bool>(new(1));
+        cluster.Await(node.ProposeAsync(new("client", TimeSpan.FromSeconds(1))));
+        using var backup = await node.CreateBackupAsync(new("locks"), allowStale: true);
+        var backupPath = Path.GetTempFileName();
+        await using (var file = File.Create(backupPath)) await backup.WriteToAsync(file);
+
+        // example
+        var result = BackupUpgradeTest.Run(backupPath, oldVersion: new LockService(), newVersion: new LockServiceV2());
+        Assert.True(result.CommandCount > 0);
+        Assert.NotEmpty(result.State.Owner);        // what the migration must keep
+        // end
+        File.Delete(backupPath);
     }
 
     [Fact]

@@ -72,14 +72,8 @@ internal static class ReplicatedStateFormat
         IStateMachine<TState, TCommand, TResult> stateMachine, ReadOnlySequence<byte> snapshot, out Option<DroppedResults> dropped)
     {
         var bytes = new SequenceReader<byte>(snapshot);
-        var version = ReadNumber(ref bytes);
-        Require(version == Version, $"a snapshot has format {Version}; this one has {version}, and needs another version of RxRaft");
-        var lastApplied = new LogIndex(ReadNumber(ref bytes));
-        var level = (int)ReadNumber(ref bytes);
-        var elapsed = new TimeSpan((long)ReadNumber(ref bytes));
-        var wallClock = ReadNumber(ref bytes);
-        Require(wallClock <= (ulong)DateTimeOffset.MaxValue.UtcTicks, "the wall clock of a snapshot is a date");
-        stateMachine.RequireFeatureLevel(level);
+        var header = ReadHeader(ref bytes);
+        stateMachine.RequireFeatureLevel(header.FeatureLevel);
 
         var outcomes = new StoredOutcomeFormat<TResult>(stateMachine.ResultSerializer, stateMachine.MinFeatureLevel);
         var keyed = KeyedResults<TResult>.Empty with { ForgottenUntil = new((long)ReadNumber(ref bytes)) };
@@ -98,13 +92,26 @@ internal static class ReplicatedStateFormat
         Require(stateBytes.Length + sizeof(ulong) == bytes.Remaining, "a snapshot has its state directly after its sessions");
         var state = stateMachine.StateSerializer.DeserializeSequence(stateBytes);
         dropped = outcomes.Dropped;
-        return new(lastApplied, state, table)
+        return new(header.Index, state, table)
         {
-            FeatureLevel = level,
-            ElapsedTime = elapsed,
-            WallClock = new((long)wallClock, TimeSpan.Zero),
+            FeatureLevel = header.FeatureLevel,
+            ElapsedTime = header.ElapsedTime,
+            WallClock = header.WallClock,
             KeyedResults = keyed,
         };
+    }
+
+    /// <summary>Reads the index, the level and the clocks at the start of a snapshot, for which no state machine is needed.</summary>
+    public static ApplyContext ReadHeader(ref SequenceReader<byte> bytes)
+    {
+        var version = ReadNumber(ref bytes);
+        Require(version == Version, $"a snapshot has format {Version}; this one has {version}, and needs another version of RxRaft");
+        var lastApplied = new LogIndex(ReadNumber(ref bytes));
+        var level = (int)ReadNumber(ref bytes);
+        var elapsed = new TimeSpan((long)ReadNumber(ref bytes));
+        var wallClock = ReadNumber(ref bytes);
+        Require(wallClock <= (ulong)DateTimeOffset.MaxValue.UtcTicks, "the wall clock of a snapshot is a date");
+        return new(level, elapsed, lastApplied) { WallClock = new((long)wallClock, TimeSpan.Zero) };
     }
 
     private static void WriteStreams<TResult>(IBufferWriter<byte> writer, SessionTable<TResult> table)

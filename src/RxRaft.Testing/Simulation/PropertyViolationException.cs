@@ -1,12 +1,16 @@
 namespace RxRaft.Testing;
 
 /// <summary>Reports a safety property of Raft that did not hold in a simulated cluster, or a service that has failed in it.</summary>
+/// <remarks>A <see cref="BackupUpgradeTest"/> has no cluster. Its time and its seed are 0.</remarks>
 public sealed class PropertyViolationException : Exception
 {
     internal PropertyViolationException(
         string property, string detail, TimeSpan at, ulong seed, Exception? cause = null)
         : base($"{property} violated at {Transcript.FormatTime(at)}: {detail} (seed {seed})", cause) =>
         (Property, At, Seed) = (property, at, seed);
+
+    internal PropertyViolationException(string property, string detail, Exception? cause)
+        : base($"{property} violated: {detail}", cause) => Property = property;
 
     /// <summary>The name of the property, as in the Raft paper where it has one there.</summary>
     public string Property { get; }

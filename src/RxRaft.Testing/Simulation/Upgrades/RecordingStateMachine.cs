@@ -1,5 +1,6 @@
 using System.Collections.Generic;
 using System.Threading.Tasks;
+using static RxRaft.Testing.VersionComparison;
 
 namespace RxRaft.Testing;
 
@@ -54,10 +55,10 @@ internal sealed class RecordingStateMachine<TState, TCommand, TResult>(WorkloadD
         {
             if (!old.outcomes.Remove(index, out var oldOutcome)) continue;
 
-            var difference = outcome.ExceptionType != oldOutcome.ExceptionType
-                ? $"the old version throws {oldOutcome.ExceptionType ?? "nothing"}, the new one {outcome.ExceptionType ?? "nothing"}"
-                : Compare((old.StateSerializer, oldOutcome.State), (StateSerializer, outcome.State), GetComparedValue, "state")
-                    ?? (outcome.ExceptionType is null ? CompareResults(old, oldOutcome.Result!, outcome.Result!) : null);
+            var difference = CompareExceptions(oldOutcome.ExceptionType, outcome.ExceptionType)
+                ?? CompareStates((old.StateSerializer, oldOutcome.State), (StateSerializer, outcome.State), GetComparedValue);
+            if (outcome.ExceptionType is null)
+                difference ??= CompareResults((old.ResultSerializer, oldOutcome.Result!), (ResultSerializer, outcome.Result!));
             if (difference is null) continue;
 
             var command = CommandText.Format(CommandSerializer, CommandSerializer.ToBytes(outcome.Command));
@@ -65,36 +66,5 @@ internal sealed class RecordingStateMachine<TState, TCommand, TResult>(WorkloadD
         }
 
         return null;
-    }
-
-    /// <summary>Skips a result that neither version can store. A node drops it, with or without an upgrade.</summary>
-    private string? CompareResults<TOldState, TOldCommand, TOldResult>(
-        RecordingStateMachine<TOldState, TOldCommand, TOldResult> old, TOldResult oldResult, TResult result) =>
-        old.CanStore(oldResult) || CanStore(result)
-            ? Compare((old.ResultSerializer, oldResult), (ResultSerializer, result), value => value, "result")
-            : null;
-
-    private bool CanStore(TResult result) =>
-        Compare((ResultSerializer, result), (ResultSerializer, result), value => value, "result") is null;
-
-    /// <summary>The types may differ, so the new version reads the old value, as it would from a snapshot.</summary>
-    private static string? Compare<TOld, T>(
-        (ISerializer<TOld> Serializer, TOld Value) old, (ISerializer<T> Serializer, T Value) current, Func<T, object?> select, string name)
-    {
-        T converted, restored;
-        try
-        {
-            converted = current.Serializer.Deserialize(old.Serializer.ToBytes(old.Value));
-            var bytes = current.Serializer.ToBytes(current.Value);
-            old.Serializer.Deserialize(bytes);
-            restored = name == "state" ? current.Value : current.Serializer.Deserialize(bytes);     // a result may lose its class
-        }
-        catch (Exception failure)
-        {
-            return $"one version cannot read the {name} of the other: {failure.Message}";
-        }
-
-        var path = ValueDifference.Find(select(converted), select(restored), name);
-        return path is null ? null : $"{path} differs between the versions";
     }
 }

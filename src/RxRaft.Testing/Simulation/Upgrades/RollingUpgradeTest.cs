@@ -148,6 +148,5 @@ public static class RollingUpgradeTest
     }
 
     private static PropertyViolationException CreateViolation(SimulatedCluster cluster, string detail) => new(
-        "Version Compatibility", $"{detail}. Every change needs a higher MaxFeatureLevel, and checks in GetFeatureLevel and Apply",
-        cluster.Now, cluster.Seed);
+        VersionComparison.Property, $"{detail}. {VersionComparison.Remedy}", cluster.Now, cluster.Seed);
 }

@@ -1,0 +1,172 @@
+using System.Collections.Immutable;
+using System.IO;
+using System.Linq;
+using System.Threading.Tasks;
+
+namespace RxRaft.Tests;
+
+public sealed class BackupUpgradeTestTests : IDisposable
+{
+    private readonly WalletCluster test = new();
+    private readonly string path = Path.GetTempFileName();
+
+    public BackupUpgradeTestTests() => test.Pay(100, -5, -7);
+
+    [Fact]
+    public async Task Safe_release_returns_the_migrated_state()
+    {
+        test.TakeSnapshot();
+        test.Pay(1, 1);
+        await BackUp();
+
+        var result = BackupUpgradeTest.Run(path, new Wallet(), new Wallet { Levels = (1, 2), Upgrade = ToUpperCase });
+
+        Assert.Equal((90, 2), (result.State.ByAccount["ACME"], result.CommandCount));
+    }
+
+    [Fact]
+    public Task Changed_rule_is_named_by_its_first_command() =>
+        AssertUnsafe(Wallet.Changed, @"""Amount"":-5} at \S+, state.ByAccount\[].Value differs");
+
+    [Fact]
+    public Task First_command_is_also_found_if_the_state_is_compared_only_at_intervals()
+    {
+        test.Pay(test.Main, new string('x', 500_000), 1);
+        test.TakeSnapshot();
+        test.Pay([.. Enumerable.Range(0, 100).Select(number => 8 - number)]);
+
+        return AssertUnsafe(Wallet.Changed, @"""Amount"":-1} at");
+    }
+
+    [Fact]
+    public Task Changed_result_is_found() => AssertUnsafe(new Wallet { Result = 1 }, @"""Amount"":100}.*result differs");
+
+    [Fact]
+    public Task New_exception_is_found() => AssertUnsafe(
+        new Wallet { GetAmount = (payment, _) => (int)checked((uint)payment.Amount) }, "-5}.*throws nothing, the new one .*Overflow");
+
+    [Fact]
+    public Task Migration_that_fails_on_the_real_data_is_found()
+    {
+        test.Pay(test.Main, "acme", 1);
+
+        return AssertUnsafe(new Wallet { Levels = (1, 2), Upgrade = ToUpperCase }, "UpgradeState to level 2 throws.*ACME");
+    }
+
+    [Fact]
+    public Task Migration_that_is_not_repeatable_is_found()
+    {
+        var calls = 0;
+        var release = new Wallet { Levels = (1, 2), Upgrade = state => new(state.ByAccount.Add("calls", calls++)) };
+
+        return AssertUnsafe(release, "gives another state.ByAccount.* each time");
+    }
+
+    [Fact]
+    public Task Migrated_state_that_a_snapshot_would_change_is_found() => AssertUnsafe(
+        new Wallet { Levels = (1, 2), Upgrade = state => new(state.ByAccount.WithComparers(StringComparer.InvariantCulture)) },
+        "level 2 does not survive a snapshot");
+
+    [Fact]
+    public Task Release_that_has_dropped_the_active_level_is_found() =>
+        AssertUnsafe(new Wallet { Levels = (2, 2) }, "the backup has level 1");
+
+    [Fact]
+    public Task Command_that_cannot_be_read_is_found() =>
+        AssertUnsafe(new OtherCommands(), "the new version cannot apply the command.*100");
+
+    [Fact]
+    public Task Snapshot_that_cannot_be_read_is_found()
+    {
+        test.TakeSnapshot();
+
+        return AssertUnsafe(CreateOtherProgram(), "the new version cannot read the snapshot.*ByAccount");
+    }
+
+    [Theory]
+    [InlineData(false, 2)]
+    [InlineData(true, 1)]
+    public async Task Part_gets_only_its_own_data(bool isInSnapshot, int commandCount)
+    {
+        test.TakeSnapshot();
+        test.AddPart();
+        test.Pay(test.Main.GetPart(test.Part!), "Part", 20);
+        if (isInSnapshot) test.TakeSnapshot();
+        test.Pay(-1);
+        test.Pay(test.Main.GetPart(test.Part!), "Part", -2);
+        await BackUp();
+
+        var result = BackupUpgradeTest.Run(path, test.Part!, new Wallet().AsPart());
+        var violation = Assert.Throws<PropertyViolationException>(() => BackupUpgradeTest.Run(path, test.Part!, Wallet.Changed.AsPart()));
+
+        Assert.Equal((18, commandCount), (Assert.Single(result.State.ByAccount).Value, result.CommandCount));
+        Assert.Contains(":-2}", violation.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Part_that_is_younger_than_the_snapshot_gets_the_clock_of_the_cluster()
+    {
+        test.Pay(1);
+        test.TakeSnapshot();
+        test.Part = new Wallet { GetAmount = (_, context) => (int)context.ElapsedTime.TotalMilliseconds }.AsPart();
+        test.RestartAll(new Wallet());
+        var part = test.Main.GetPart(test.Part);
+        test.Pay(part, "Time", 0);
+        await BackUp();
+
+        var result = BackupUpgradeTest.Run(path, test.Part, test.Part);
+
+        Assert.Equal(part.LatestState.State.ByAccount["Time"], result.State.ByAccount["Time"]);
+    }
+
+    [Fact]
+    public async Task Part_that_the_backup_lacks_does_not_pass()
+    {
+        await BackUp();
+        var part = new Wallet().AsPart();
+
+        AssertRefused(() => BackupUpgradeTest.Run(path, part, part), "has no data of the part 'wallet'");
+    }
+
+    [Fact]
+    public void Renamed_part_is_refused() =>
+        AssertRefused(() => BackupUpgradeTest.Run(path, new Wallet().AsPart(), new Wallet().AsPart("purse")), "keep its name");
+
+    [Fact]
+    public void Incomplete_file_is_refused() => AssertRefused(() => BackupUpgradeTest.Run(path, new Wallet(), new Wallet()), "is cut off");
+
+    public void Dispose()
+    {
+        test.Dispose();
+        File.Delete(path);
+    }
+
+    private static Release<DocumentedChanges.Total, int, DocumentedChanges.Total> CreateOtherProgram() =>
+        new(new(0), [], (state, _, _) => (state, state));
+
+    private static Balances ToUpperCase(Balances state) =>
+        new(state.ByAccount.ToImmutableDictionary(account => account.Key.ToUpperInvariant(), account => account.Value));
+
+    private static void AssertRefused(Action run, string pattern) => Assert.Matches(pattern, Assert.Throws<ArgumentException>(run).Message);
+
+    private async Task AssertUnsafe<TState, TCommand, TResult>(IStateMachine<TState, TCommand, TResult> release, string pattern)
+    {
+        await BackUp();
+        var violation = Assert.Throws<PropertyViolationException>(() => BackupUpgradeTest.Run(path, new Wallet(), release));
+        Assert.Matches(pattern, violation.Message);
+    }
+
+    private async Task BackUp()
+    {
+        using var backup = await test.Main.CreateBackupAsync(new("wallet"), allowStale: true);
+        await using var file = File.Create(path);
+        await backup.WriteToAsync(file);
+    }
+
+    private sealed class OtherCommands : JsonStateMachine<Balances, int, int>
+    {
+        public override Balances InitialState => new Wallet().InitialState;
+
+        public override (Balances State, int Result) Apply(Balances state, int command, ApplyContext context) => (state, 0);
+    }
+}
