@@ -18,7 +18,7 @@ public sealed class TroubleTests
     {
         var trouble = Troubles.All.Single(one => one.Name == name);
 
-        var result = Swarm.Evaluate(seed: 2, swarm =>
+        var result = Swarm.Evaluate(seed: 1, swarm =>
             swarm.WithCounter(nodes: 3).WithCounterClients(1).WithRequests(IncrementAsync).With(trouble));
 
         Assert.Empty(result.Failures);
