@@ -79,6 +79,7 @@ internal sealed class ConnectionPool : IAsyncDisposable
         {
             case RouteEffect.AddLink(var id, var address): AddLink(id, address); break;
             case RouteEffect.RemoveLink(var id): RemoveLink(id); break;
+            case RouteEffect.Reconnect(var id): links[id].Reconnect(); break;
             case RouteEffect.Switch(var best): Switch(best.Case as OpenLink); break;
             case RouteEffect.Report(var address, var problem):
                 Report(options.OnConnectionChanged, new(address, problem.Case as string));

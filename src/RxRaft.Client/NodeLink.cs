@@ -35,7 +35,7 @@ internal sealed class NodeLink : IDisposable
         dialer.Step(new DialInput.Start());
     }
 
-    /// <summary>The latest connection; null before the first.</summary>
+    /// <summary>The latest connection; null before the first, and after <see cref="Reconnect"/>.</summary>
     public NodeConnection? Connection { get; private set; }
 
     public static Proto.Hello CreateHello(ClusterId cluster, ClientVersion version)
@@ -44,6 +44,14 @@ internal sealed class NodeLink : IDisposable
         hello.IsClient = true;
         hello.ClientVersion = version.ToProto();
         return hello;
+    }
+
+    /// <inheritdoc cref="RouteEffect.Reconnect"/>
+    public void Reconnect()
+    {
+        var previous = Connection;
+        Connection = null;
+        previous?.Dispose();
     }
 
     public void Dispose()
@@ -59,7 +67,7 @@ internal sealed class NodeLink : IDisposable
         connection.Start(options.SilenceTimeout, getUrgency, status => report(new LinkCondition.Open(Convert(connection.Node, status))));
         welcomed.Connection.WhenClosed(reason =>
         {
-            report(new LinkCondition.Failed(reason.Message, ServesNoClients: false));
+            if (Connection == connection) report(new LinkCondition.Failed(reason.Message, ServesNoClients: false));
             dialer.Step(new DialInput.Redial(loop.Time - openedAt));
         });
     }
@@ -75,6 +83,8 @@ internal sealed class NodeLink : IDisposable
         return new(node, status.Term, status.Leader, status.IsReady, members.ToArray().AsSeq())
         {
             Problem = Handshake.SanitizeForLog(status.Problem),
+            Cluster = new(status.ClusterIdentity),
+            KnownNodes = status.KnownNodes,
         };
     }
 }

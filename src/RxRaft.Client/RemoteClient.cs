@@ -81,11 +81,12 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IRaftClient<TState
     /// <summary>The options with which the client was created, also by <c>AddRaftClient</c>.</summary>
     public RemoteClientOptions Options => sender.Options;
 
-    /// <summary>Called with the identity of the cluster that has answered, before the answer is used. By default null: no check.</summary>
+    /// <summary>Called with the identity of the cluster that has answered, before the answer is used. By default null.</summary>
     /// <remarks>
-    /// The identity is a number other than 0. It changes only if the cluster is founded anew, recovered or restored, and may then have
-    /// lost data. An exception ends the request or observation, and reaches its caller. Called on any thread, also on several at once.
-    /// It must not block. Set it before the first request.
+    /// The client itself keeps to its first cluster, and follows only a restore or a recovery. This is for an application that must not
+    /// continue even then. The identity is a number other than 0. While a query is observed, the function also gets the identity of a
+    /// cluster that was founded anew at most of the addresses. An exception ends the request or observation, and reaches its caller.
+    /// Called on any thread, also on several at once. It must not block. Set it before the first request.
     /// </remarks>
     /// <exception cref="InvalidOperationException">It is set after the client has used an answer without a check.</exception>
     public Action<ulong>? CheckClusterIdentity

@@ -14,6 +14,7 @@ public sealed record RemoteClientOptions
     /// <summary>
     /// Addresses of nodes, as host:port: those that the nodes use among themselves, or relays to them. One running node is enough,
     /// because the client learns the others from it. Names are resolved again for new connections, and all their addresses are tried.
+    /// The client keeps to the cluster that most of them lead to at its start. It waits up to 1 s for a majority of them.
     /// </summary>
     public required IReadOnlyList<string> Addresses { get; init; }
 

@@ -7,8 +7,9 @@ namespace RxRaft.Client;
 internal static class RemoteObservations
 {
     /// <summary>Returns the values until the client is disposed. Each node begins with a linearizable read, so none goes back.</summary>
-    /// <remarks>It fails if the query is rejected, no node serves clients, or a value cannot be decoded.</remarks>
+    /// <remarks>It fails if the query is rejected, no node serves clients, the cluster was replaced, or a value is unreadable.</remarks>
     public static IObservable<T> Observe<T>(this RequestSender sender, Request request, Func<Reply, T> decode) => sender.Pool.States
+        .Do(sender.CheckReplacement)
         .Select(state => state.Refusal.Case is RequestOutcome.Rejected refusal ? throw new RaftRequestException(refusal) : sender.Route)
         .DistinctUntilChanged()
         .Select(route => route.Connection is { } node ? sender.ObserveAt(node, request) : Observable.Never<Reply>())

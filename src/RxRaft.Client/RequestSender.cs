@@ -52,6 +52,15 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
         else if (!hasUncheckedAnswer) hasUncheckedAnswer = true;
     }
 
+    /// <summary>Shows the check a cluster that has replaced the client's own. No answer ever comes from there.</summary>
+    public void CheckReplacement(ClientRoute route)
+    {
+        if (CheckClusterIdentity is not { } check || route.Replacement.Case is not ClusterIdentity replacement) return;
+
+        check(route.Cluster.Own.Value);
+        check(replacement.Value);
+    }
+
     public void ReportObserverFailure(string stream, Exception failure) => options.OnObserverFailed(stream, failure);
 
     public void RunContinuation(IThreadPoolWorkItem continuation) => Network.RunContinuation(continuation);

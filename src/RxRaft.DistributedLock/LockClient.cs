@@ -208,8 +208,7 @@ internal sealed class LockClient(LockConnection connection, LeaseKeeper keeper, 
         if (CanBlock && !command.IsCompletedSuccessfully) await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
     }
 
-    private LockCommand.Release CreateRelease(LeaseHandle lease) =>
-        new(lease.Id, keeper.Lifetime) { SeenToken = keeper.SeenToken };
+    private LockCommand.Release CreateRelease(LeaseHandle lease) => new(lease.Id, keeper.Lifetime);
 
     private async Task RepeatReleaseAsync(LockCommand.Release command, Task lastTry, CancellationToken timeout)
     {

@@ -85,6 +85,9 @@ internal sealed class SimulatedApplication : IProcessEnvironment, IDisposable
 
     public IScheduler CreateLeaseScheduler(string threadName) => Process.Scheduler;
 
+    /// <remarks>The real exit code belongs to the test.</remarks>
+    public void SetFailureExitCode() { }
+
     private IHost Build(SimulatedDeployment deployment, Action<IServiceCollection> register)
     {
         var builder = Host.CreateEmptyApplicationBuilder(new());

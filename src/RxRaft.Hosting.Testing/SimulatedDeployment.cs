@@ -26,7 +26,7 @@ internal sealed record SimulatedDeployment(string Name, IReadOnlyList<NodeId> No
         options.Journal = null;
         options.Tls = null;
         options.AllowPlaintext = true;
-        options.StopHostOnFailure = false;      // it would set the exit code of the test runner; a halt ends the process anyway
+        options.StopHostOnFailure = false;      // a halt ends the process anyway
         if (options.Cluster.Length == 0) options.Cluster = ClientNetwork.ClusterName;
         options.Id = Nodes.FirstOrDefault(node => $"{node}" == Name).Value;
         options.IdFromHostName = false;

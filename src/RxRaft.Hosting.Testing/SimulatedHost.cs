@@ -55,7 +55,7 @@ internal sealed class SimulatedHost : INodeHost, INodeEnvironment
         var port = TcpTransport.Start(resolved.Transport with
         {
             Cluster = new(ClientNetwork.ClusterName),
-            Peers = new Dictionary<NodeId, EndPoint>(),
+            Peers = new Dictionary<NodeId, EndPoint> { [node.Id] = resolved.Transport.Peers[node.Id] },
             Network = Application.Sockets,
             OnEvent = eventLogger.LogTransportEvent,
         });

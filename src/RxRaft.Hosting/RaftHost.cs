@@ -22,12 +22,9 @@ namespace RxRaft.Hosting;
 internal sealed class RaftHost(
     NodeStarter startNode, NodeFactory nodeFactory, IOptions<RaftOptions> options, IHostApplicationLifetime lifetime,
     ILoggerFactory loggerFactory, NodeHistory history, INodeEnvironment environment, HostedOutboxes outboxes,
-    ClientServingStarter clientServing)
+    ClientServingStarter clientServing, IProcessEnvironment process)
     : IHostedLifecycleService, IAsyncDisposable
 {
-    /// <summary>Exit code of the process if the node has halted.</summary>
-    public const int HaltedExitCode = 1;
-
     /// <summary>The time for the node to stop if its state machine or its work hangs, or the shutdown timeout is used up.</summary>
     private static readonly TimeSpan MinStopTime = TimeSpan.FromSeconds(1);
 
@@ -219,7 +216,7 @@ internal sealed class RaftHost(
     /// <summary>Stops the host, with an exit code that reports the failure unless the application has set one.</summary>
     private void StopHost()
     {
-        if (Environment.ExitCode == 0) Environment.ExitCode = HaltedExitCode;
+        process.SetFailureExitCode();
         lifetime.StopApplication();
     }
 }

@@ -1,16 +1,19 @@
+using System.Collections.Generic;
+using System.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace RxRaft.Hosting;
 
-/// <summary>Checks liveness: fails only if nothing but a restart helps, because the node has ended or work hangs.</summary>
+/// <summary>Checks liveness: fails only if nothing but a restart helps: the node has ended, work hangs, or a cluster is gone.</summary>
 /// <remarks>A lost quorum or a command that hangs affects all nodes at once. Restarting all of them would only make that worse.</remarks>
 /// <param name="maxStoppingTime">How long work may ignore its cancellation; null for any time.</param>
-internal sealed class RaftLivenessCheck(RaftHost? raft, RaftWorkers? workers, TimeSpan? maxStoppingTime) : IHealthCheck
+internal sealed class RaftLivenessCheck(
+    RaftHost? raft, RaftWorkers? workers, IEnumerable<RegisteredClient> clients, TimeSpan? maxStoppingTime) : IHealthCheck
 {
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
-        Task.FromResult(FindStuckWork() is { } problem ? new(context.Registration.FailureStatus, problem)
+        Task.FromResult((FindStuckWork() ?? FindReplacedCluster()) is { } problem ? new(context.Registration.FailureStatus, problem)
             : raft is null ? HealthCheckResult.Healthy("The process has no node")
             : raft.Running is not { Node: var node } ? HealthCheckResult.Healthy("The node is starting")
             : DescribeEnd(node) is { } end ? new(context.Registration.FailureStatus, end, node.Completion.Exception?.InnerException)
@@ -20,6 +23,12 @@ internal sealed class RaftLivenessCheck(RaftHost? raft, RaftWorkers? workers, Ti
     public static string? DescribeEnd(RaftNode node) => !node.Completion.IsCompleted ? null
         : node.Completion.Exception?.InnerException is { } failure ? $"{node.Id} has halted: {failure.Message}"
         : $"{node.Id} has stopped";
+
+    /// <remarks>Not in the process of a node: another cluster must not restart all voters of this one.</remarks>
+    private string? FindReplacedCluster() =>
+        raft is null && clients.FirstOrDefault(client => client.Sender.Pool.State.Replacement.IsSome) is { Sender: var sender }
+            ? $"Another cluster has replaced {sender.Options.Cluster}: {sender.Pool.State.Problems}"
+            : null;
 
     private string? FindStuckWork() =>
         maxStoppingTime is not { } limit ? null

@@ -57,7 +57,6 @@ public static class RaftPartExtensions
                 + "was already added: add each part only once, and give it types of its own");
 
         services.AddSingleton(createPart);
-        services.TryAddSingleton<IProcessEnvironment, SystemProcess>();
         services.TryAddSingleton(provider => new RaftProcess(provider.GetRequiredService<IProcessEnvironment>()));
         if (builder.GetSender is { } getSender)
         {

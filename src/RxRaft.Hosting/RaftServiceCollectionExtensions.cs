@@ -163,7 +163,8 @@ public static class RaftServiceCollectionExtensions
 
     /// <summary>
     /// Adds the check that says whether the process needs a restart, with the name <c>raft-live</c> and the tag <c>live</c>. It is
-    /// unhealthy after the node has halted or stopped, and never depends on other nodes. By default, it is healthy in all other cases.
+    /// unhealthy after the node has halted or stopped, and never depends on other nodes. In a process without a node, it is unhealthy
+    /// while a cluster that was founded anew serves in place of that of a client. By default, it is healthy in all other cases.
     /// </summary>
     /// <param name="builder">The health checks of the application.</param>
     /// <param name="maxStoppingTime">
@@ -177,8 +178,8 @@ public static class RaftServiceCollectionExtensions
         if (maxStoppingTime is { } time) ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(time, TimeSpan.Zero, nameof(maxStoppingTime));
         return builder.Add(new HealthCheckRegistration("raft-live", Create, HealthStatus.Unhealthy, ["live"]));
 
-        IHealthCheck Create(IServiceProvider provider) =>
-            new RaftLivenessCheck(provider.GetService<RaftHost>(), provider.GetService<RaftWorkers>(), maxStoppingTime);
+        IHealthCheck Create(IServiceProvider provider) => new RaftLivenessCheck(
+            provider.GetService<RaftHost>(), provider.GetService<RaftWorkers>(), provider.GetServices<RegisteredClient>(), maxStoppingTime);
     }
 
     private static Action<OptionsBuilder<RaftOptions>> ConfigureFrom(IConfiguration section)
@@ -235,6 +236,7 @@ public static class RaftServiceCollectionExtensions
             throw new InvalidOperationException("AddRaft was called twice: an application can have only one Raft node");
 
         services.AddMetrics();
+        FailureExitCode.AddTo(services);
         configureOptions(services.AddOptions<RaftOptions>().ValidateOnStart());
         services.AddSingleton<IPostConfigureOptions<RaftOptions>, SingleNode>();
         services.TryAddSingleton(new HostName(Environment.MachineName));

@@ -20,14 +20,14 @@ public sealed class ReplacedGroupTests : IDisposable
     }
 
     [Fact]
-    public async Task Holder_loses_its_lock_in_a_wipe_and_the_waiter_gets_a_higher_token()
+    public async Task Holder_loses_its_lock_in_a_loss_of_data_and_the_waiter_gets_a_higher_token()
     {
-        await Restart();
+        await StartAndCopy();
         await using var locks = hosts.Connect(Expiry);
         var holder = await locks.CreateLock("a").AcquireAsync(MaxWait);
         var waiter = locks.CreateLock("a").AcquireAsync(MaxWait);
 
-        await Restart(Wipe);
+        await Restart(ReturnToCopy);
 
         await using var next = await waiter;
         Assert.True(next.FencingToken > holder.FencingToken, $"{holder.FencingToken}, then {next.FencingToken}");
@@ -40,9 +40,7 @@ public sealed class ReplacedGroupTests : IDisposable
     [Trait(Category.Name, Category.Slow)]
     public async Task New_process_gets_a_higher_token_after_a_wipe_and_after_each_return_to_an_old_copy()
     {
-        await Restart();
-        await GetTokenInNewProcess();
-        await Restart(() => CopyDirectory("voter-1", "copy"));
+        await StartAndCopy();
 
         foreach (var loseData in new[] { ReturnToCopy, ReturnToCopy, Wipe })
         {
@@ -53,8 +51,10 @@ public sealed class ReplacedGroupTests : IDisposable
     }
 
     [Fact]
-    public async Task Group_whose_tokens_have_gone_back_refuses_all_until_it_starts_above_them()
+    public async Task Group_whose_tokens_have_gone_back_refuses_a_witness_until_it_starts_above_them()
     {
+        await StartAndCopy();
+
         // The same as a clock that is far ahead.
         hosts.Settings["MinTerm"] = "5000000000000";
         await Restart();
@@ -62,14 +62,13 @@ public sealed class ReplacedGroupTests : IDisposable
         var highest = await GetToken(witness);
         hosts.Settings.Remove("MinTerm");
 
-        await Restart(Wipe);
+        await Restart(ReturnToCopy);
 
-        await Assert.ThrowsAsync<InvalidOperationException>(() => GetToken(witness));
-        var failure = await Assert.ThrowsAsync<InvalidOperationException>(GetTokenInNewProcess);
-        Assert.Contains($"a process has seen {highest}", failure.Message, StringComparison.Ordinal);
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => GetToken(witness));
+        Assert.Contains($"has seen the fencing token {highest}", failure.Message, StringComparison.Ordinal);
         hosts.Settings["MinTerm"] = failure.Message.Split(' ')[^1];
         await Restart();
-        Assert.True(await GetTokenInNewProcess() > highest);
+        Assert.True(await GetToken(witness) > highest);
     }
 
     private static async Task<long> GetToken(RaftLockProvider locks)
@@ -82,6 +81,13 @@ public sealed class ReplacedGroupTests : IDisposable
     {
         await using var locks = hosts.Connect(Expiry);
         return await GetToken(locks);
+    }
+
+    private async Task StartAndCopy()
+    {
+        await Restart();
+        await GetTokenInNewProcess();
+        await Restart(() => CopyDirectory("voter-1", "copy"));
     }
 
     private async Task Restart(Action? meanwhile = null)

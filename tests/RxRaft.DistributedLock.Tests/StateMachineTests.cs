@@ -36,6 +36,24 @@ public sealed class StateMachineTests
         Assert.Empty(Machine.Apply(restored, Expire, new() { ElapsedTime = 1.5 * Expiry }).State.Requests);
     }
 
+    [Theory]
+    [InlineData(1, 10)]
+    [InlineData(30, 30)]
+    [InlineData(3_600, 60)]
+    public void Restored_cluster_grants_nothing_while_holders_that_it_does_not_know_may_work(int lifetime, int pause)
+    {
+        var earlier = Acquire(1, "a") with { Lifetime = lifetime * Expiry };
+        var backup = Apply(LockTable.Empty, earlier, new LockCommand.Release(earlier.Key, Expiry));
+        var restored = Machine.ApplyRestore(Copy(Machine.StateSerializer, backup), isCopy: false, default);
+
+        var waiting = Copy(Machine.StateSerializer, Apply(restored, Acquire(2, "b"), Renew(Guid.Empty, [new(2, 0)])));
+        var (table, _) = Machine.Apply(waiting, Expire, new() { ElapsedTime = 100 * Expiry });      // it serves only now
+
+        Assert.True(Machine.GetNextTimer(restored).IsSome);
+        Assert.Empty(Machine.Apply(table, Expire, new() { ElapsedTime = (99.99 + pause) * Expiry }).State.GetGrants(Guid.Empty));
+        Assert.Single(Machine.Apply(table, Expire, new() { ElapsedTime = (100 + pause) * Expiry }).State.GetGrants(Guid.Empty));
+    }
+
     [Fact]
     public void Operators_see_each_holder_with_the_number_of_its_waiters()
     {
@@ -98,19 +116,27 @@ public sealed class StateMachineTests
     }
 
     [Fact]
-    public void Token_above_the_counter_ends_all_grants_and_renewals_until_the_term_has_passed_it()
+    public void Process_with_a_token_above_the_counter_gets_nothing_until_the_term_has_passed_it()
     {
-        var table = Apply(LockTable.Empty, Acquire(1, "a"), Acquire(2, "a"));
-        var renew = Renew(Guid.Empty, [new Grant(1, 1), new Grant(2, 0)]);
-        Assert.Empty(GetMissing(table, renew with { SeenToken = table.Leases.LastToken }));
+        var table = Apply(LockTable.Empty, Acquire(1, "a"));
+        var acquire = Acquire(3, "b") with { SeenToken = 5_500 };
 
-        table = Copy(Machine.StateSerializer, Apply(table, Renew(GetClient(1), [], seenToken: 5_500)));
-
-        Assert.Equal([1, 2], GetMissing(table, renew));
-        Assert.Empty(Apply(table, new LockCommand.Release(new(Guid.Empty, 1), Expiry)).Requests);
-        var rejected = Assert.IsType<LockResult.Rejected>(Machine.Apply(table, Acquire(3, "b"), new() { Term = new(5) }).Result);
+        Assert.Empty(GetMissing(table, Renew(Guid.Empty, [new Grant(1, 1)], seenToken: 1)));
+        Assert.Equal([1], GetMissing(table, Renew(Guid.Empty, [new Grant(1, 1)], seenToken: 2)));
+        var rejected = Assert.IsType<LockResult.Rejected>(Machine.Apply(table, acquire, new() { Term = new(5) }).Result);
         Assert.EndsWith("at least 6", rejected.Reason, StringComparison.Ordinal);
-        Assert.Equal(new LockResult.Granted(6_001), Machine.Apply(table, Acquire(3, "b"), new() { Term = new(6) }).Result);
+        Assert.Equal(new LockResult.Granted(6_001), Machine.Apply(table, acquire, new() { Term = new(6) }).Result);
+    }
+
+    [Fact]
+    public void Wrong_token_of_one_process_changes_nothing_for_the_others()
+    {
+        var before = Apply(LockTable.Empty, Acquire(1, "a"), Acquire(2, "a"));
+        var acquire = Acquire(1, "b") with { Key = new(GetClient(1), 1), SeenToken = long.MaxValue };
+
+        var after = Apply(before, acquire, Renew(GetClient(1), [], seenToken: long.MaxValue));
+
+        Assert.Equal(before, after);
     }
 
     [Fact]

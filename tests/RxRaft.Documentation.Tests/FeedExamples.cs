@@ -62,23 +62,24 @@ public sealed class FeedExamples
         using (var host = await StartAsync())
         {
             await client.ProposeAsync(new("ada", 100));
-            await ProjectUntilAsync("ada=100");
+            await ProjectUntilAsync(client, "ada=100");
             await client.ProposeAsync(new("bob", 5));
-            await ProjectUntilAsync("ada=100,bob=5");
+            await ProjectUntilAsync(client, "ada=100,bob=5");
             await host.StopAsync();
         }
 
         using var blank = await StartAsync();
-        await client.ProposeAsync(new("eve", 1));
-        await ProjectUntilAsync("eve=1");
+        await using var restarted = Connect();
+        await restarted.ProposeAsync(new("eve", 1));
+        await ProjectUntilAsync(restarted, "eve=1");
         directory.Delete(recursive: true);
 
-        async Task ProjectUntilAsync(string rows)
+        async Task ProjectUntilAsync(BankClient source, string rows)
         {
             await using var database = new SqliteConnection(connectionString);
             await database.OpenAsync();
             using var stopping = new CancellationTokenSource();
-            var projection = ProjectAsync(client, database, stopping.Token);
+            var projection = ProjectAsync(source, database, stopping.Token);
             await Observable.Interval(TimeSpan.FromMilliseconds(10)).FirstAsync(_ => ReadRows() == rows).ToTask().WaitAsync(MaxWait);
             await stopping.CancelAsync();
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => projection);
@@ -100,10 +101,13 @@ public sealed class FeedExamples
         using var host = await StartAsync();
         await client.ProposeAsync(new("ada", 100));
 
-        using var balances = ToChangeSets(client.Changes()).AsObservableCache();
+        using var clients = new BehaviorSubject<BankClient>(client);
+        using var balances = ToChangeSets(clients.Select(current => current.Changes()).Switch()).AsObservableCache();
         await balances.Connect().FirstAsync().ToTask().WaitAsync(MaxWait);
         var next = balances.Connect().Skip(1).FirstAsync().ToTask();
         await host.StopAsync();
+        await using var restarted = Connect();
+        clients.OnNext(restarted);
         using var blank = await StartAsync();
 
         var removal = Assert.Single(await next.WaitAsync(MaxWait));

@@ -74,7 +74,7 @@ internal sealed class LocalNode : IAsyncDisposable
             journal = options.Journal.Map(directory => Journal.Open(directory)).IfNoneUnsafe((Journal?)null);
             transport = TcpTransport.Start(new TcpTransportOptions(options.Name, options.Self, options.Listen)
             {
-                Peers          = options.Cluster.Where(node => node.Key != options.Self).ToDictionary(),
+                Peers          = options.Cluster.ToDictionary(),
                 Tls            = tls,
                 AllowPlaintext = options.AllowPlaintext,
             });

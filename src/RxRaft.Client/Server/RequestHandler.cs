@@ -33,8 +33,9 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
 
         // The subscription ends with the node. All connections use that of one handler.
         StatusChanges = node.Runtime.Observers.States
-            .DistinctUntilChanged(state =>
-                (state.CurrentTerm, GetLeader(state), IsReady(state), DelayCauses.FindObstacle(state), state.Log.ConfigurationIndex))
+            .DistinctUntilChanged(state => (
+                state.CurrentTerm, GetLeader(state), IsReady(state), DelayCauses.FindObstacle(state), state.Log.ConfigurationIndex,
+                state.Configuration.Metadata.Identity))
             .Select(_ => Unit.Default)
             .DeliverLatestOn(options.Network.Workers)
             .Publish()
@@ -68,7 +69,13 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         var state = node.State;
         var status = new Status { Term = state.CurrentTerm.Value, Leader = GetLeader(state), IsReady = IsReady(state) };
         status.Problem = DelayCauses.FindObstacle(state) ?? "";
-        foreach (var (id, address) in getAddresses())
+        status.ClusterIdentity = state.Configuration.Metadata.Identity.Value;
+
+        var addresses = getAddresses();
+        var listed = state.Identity.Discovery.ListedMembers.MemberSet;
+        var known = addresses.Keys.Union(listed).Union(state.Configuration.MemberSet).Union(state.Configuration.Metadata.Removed);
+        status.KnownNodes = (uint)known.Count();
+        foreach (var (id, address) in addresses)
             if (state.Configuration.MemberSet.Contains(id)) status.Members[id.Value] = address;
         return new() { Status = status, ElapsedTime = node.ElapsedTime.Ticks };
     }

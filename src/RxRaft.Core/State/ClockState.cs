@@ -23,7 +23,7 @@ public sealed record ClockState(
     /// <summary>The first step from this time on reads the other clocks again.</summary>
     public MonotonicTime NextComparison { get; init; }
 
-    /// <summary>Exclusive: until when a new leader lets commands wait for the first agreement.</summary>
+    /// <summary>Exclusive: until when the first election, or the commands of a new leader, wait for the first agreement.</summary>
     public MonotonicTime WaitEnd { get; init; }
 }
 

@@ -68,11 +68,11 @@ public sealed record ProtocolSettings(
 
     /// <summary>
     /// The lowest term that this node uses for an election, until it has followed a leader since its start. Below 2^62.
-    /// Default: null. Outside virtual time, the node raises it to the Unix time of its start, in milliseconds. With 0 it does not: terms
-    /// then count from 1 as in the paper, and go back when all voters lose their data.
+    /// The node raises it to the Unix time in milliseconds, by the clocks of a majority. With 0 it does not: terms then count from 1 as in
+    /// the paper, and go back when all voters lose their data. Default: null, which means 1, and 0 in virtual time.
     /// </summary>
     /// <remarks>
-    /// That keeps the term a fencing token when all voters lose their data, or return to an older copy. It fails only if a clock is
+    /// That keeps the term a fencing token when all voters lose their data, or return to an older copy. It fails only if that date is
     /// behind the highest old term. Then stop all voters, and start them with a value above that term.
     /// </remarks>
     public ulong? MinTerm { get; init; }

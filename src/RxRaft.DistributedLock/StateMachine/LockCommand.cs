@@ -8,7 +8,7 @@ internal abstract record LockCommand
 {
     private LockCommand() { }
 
-    /// <summary>The highest fencing token that the sender has got, or 0. It shows the cluster if its tokens have gone back.</summary>
+    /// <summary>The highest fencing token that the sender has got, or 0. A cluster below it grants the sender nothing.</summary>
     public long SeenToken { get; init; }
 
     /// <summary>Takes a lock, or with <paramref name="Waits"/> a place in its queue. Both last for the lifetime, unless renewed.</summary>

@@ -44,7 +44,7 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : ILeaseStateM
 
     public (LockTable State, LockResult Result) Apply(LockTable state, LockCommand command, ApplyContext context)
     {
-        var table = SetLeases(state, state.Leases.Advance(context, command.SeenToken));
+        var table = state with { Leases = state.Leases.Advance(context) };
         return command switch
         {
             LockCommand.Acquire acquire => Acquire(table, acquire, context),
@@ -65,16 +65,6 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : ILeaseStateM
             select (string[])[target.Name, $"{target.Mode}", $"{request.Token}", $"{waiters}", .. table.Leases.Describe(request.Key, now)]),
     ];
 
-    /// <summary>Ends all waits if the tokens have gone back. Holders stay until they expire, because they may still be at work.</summary>
-    private static LockTable SetLeases(LockTable table, LeaseTable leases)
-    {
-        var updated = table with { Leases = leases };
-        if (leases.TokenProblem.IsNone || table.Leases.TokenProblem.IsSome) return updated;
-
-        var waiters = table.Requests.Values.Where(request => request is { Target: not null, Token: 0 });
-        return waiters.Aggregate(updated, (current, waiter) => current.End(waiter));
-    }
-
     private static (LockTable, LockResult) ApplyToLeases(LockTable table, LeaseCommand command, ApplyContext context)
     {
         var (leases, expiredIds, result) = table.Leases.Apply(command, context);
@@ -82,13 +72,16 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : ILeaseStateM
         var targets = expired.Select(request => request.Target).OfType<LockTarget>().ToList();
 
         // All are removed first, so that no lock goes to a waiter that has expired as well.
-        var rest = expired.Aggregate(SetLeases(table, leases), (current, request) => current.Remove(request));
-        var granted = targets.Aggregate(rest, (current, target) => GrantToWaiters(current, target, context));
+        var rest = expired.Aggregate(table with { Leases = leases }, (current, request) => current.Remove(request));
+        var freed = table.Leases.IsPaused && !leases.IsPaused ? rest.Queues.Keys : targets;
+        var granted = freed.Aggregate(rest, (current, target) => GrantToWaiters(current, target, context));
         return (granted with { ExpiredCount = table.ExpiredCount + targets.Count }, new LockResult.OfLeases(result));
     }
 
     private static LockTable GrantToWaiters(LockTable table, LockTarget target, ApplyContext context)
     {
+        if (table.Leases.IsPaused) return table;
+
         while (table.Queues.GetValueOrDefault(target) is { Waiters.IsEmpty: false } queue
             && table.Requests[queue.Waiters.Min.Key] is var first && queue.HasRoomFor(first.Target!))
         {
@@ -123,7 +116,7 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : ILeaseStateM
         var (key, target, lifetime, waits) = acquire;
         if (target?.IsValid() != true || !LeaseTable.IsValidLifetime(lifetime))
             return Reject("Its name, mode, count or lifetime is out of range");
-        if (table.Leases.TokenProblem.Case is string problem) return Reject(problem);
+        if (table.Leases.FindTokenProblem(acquire.SeenToken).Case is string problem) return Reject(problem);
         if (table.Requests.ContainsKey(key)) return (table, new LockResult.Refused());
 
         var queue = table.Queues.GetValueOrDefault(target);
@@ -131,7 +124,8 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : ILeaseStateM
             return Reject($"It is in use with a maxCount of {queue.Held.MaxCount}, not {target.MaxCount}: use the same in all processes");
 
         // A reader does not pass a writer that waits, so writers do not starve.
-        var isFree = queue is null || (queue.Waiters.IsEmpty && queue.HasRoomFor(target));
+        var hasRoom = queue is null || (queue.Waiters.IsEmpty && queue.HasRoomFor(target));
+        var isFree = hasRoom && !table.Leases.IsPaused;
         if (!isFree && !waits) return (table, new LockResult.Refused());
         if (table.Requests.Count >= maxRequests)
             return Reject($"The cluster has its maximum of {maxRequests} holders and waiters: dispose of handles that are not needed");

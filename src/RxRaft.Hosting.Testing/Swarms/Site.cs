@@ -90,8 +90,8 @@ internal sealed class Site : IDisposable
     }
 
     /// <summary>As on a real node. Fencing tokens after a restore depend on it, and so do those of two clusters.</summary>
-    private RaftNodeOptions StartTermsAtDate(RaftNodeOptions node) =>
-        node with { Settings = node.Settings with { MinTerm = NodeBoot.GetMinTerm(node.Settings, Cluster.GetWallClock(node.Id)) } };
+    private static RaftNodeOptions StartTermsAtDate(RaftNodeOptions node) =>
+        node with { Settings = node.Settings with { MinTerm = node.Settings.MinTerm ?? 1 } };
 
     private void OnError(SimulationEvent.Logged line, Exception error)
     {

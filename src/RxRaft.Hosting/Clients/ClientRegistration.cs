@@ -29,7 +29,7 @@ internal static class ClientRegistration
     {
         Add(services, provider => provider.GetRequiredService<RemoteClient<TState, TCommand, TResult>>());
         services.AddSingleton(provider => new RemoteClient<TState, TCommand, TResult>(connect(provider), stateMachine));
-        services.TryAddSingleton<IProcessEnvironment, SystemProcess>();
+        FailureExitCode.AddTo(services);
         services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton<IScheduler>(DefaultScheduler.Instance);
     }

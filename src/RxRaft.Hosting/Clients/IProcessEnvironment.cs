@@ -18,6 +18,9 @@ internal interface IProcessEnvironment
 
     /// <summary>Returns a scheduler for leases. The caller disposes of it, if it is disposable.</summary>
     IScheduler CreateLeaseScheduler(string threadName);
+
+    /// <summary>Lets the process report a failure when it exits, unless the application has set an exit code.</summary>
+    void SetFailureExitCode();
 }
 
 /// <summary>The real process.</summary>
@@ -35,4 +38,9 @@ internal sealed class SystemProcess : IProcessEnvironment
     public Guid CreateId() => Guid.NewGuid();
 
     public IScheduler CreateLeaseScheduler(string threadName) => new LeaseScheduler(threadName);
+
+    public void SetFailureExitCode()
+    {
+        if (Environment.ExitCode == 0) Environment.ExitCode = 1;
+    }
 }

@@ -41,7 +41,7 @@ public sealed class LeaseKeeper : IDisposable
     /// <summary>The lifetime that commands must pass to <see cref="LeaseTable.Grant"/>.</summary>
     public TimeSpan Lifetime { get; }
 
-    /// <summary>The highest fencing token of its leases so far, or 0. It shows the cluster if its tokens have gone back.</summary>
+    /// <summary>The highest fencing token of its leases so far, or 0. For <see cref="LeaseTable.FindTokenProblem"/>.</summary>
     public long SeenToken => Schedule.SeenToken;
 
     internal LeaseSchedule Schedule => runner.State;

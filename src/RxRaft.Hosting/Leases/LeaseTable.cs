@@ -25,21 +25,29 @@ public sealed record LeaseTable
     /// <summary>A check for expiry reads all leases. The pause limits that work.</summary>
     private static readonly TimeSpan CheckPausePerLease = TimeSpan.FromMicroseconds(2);
 
+    /// <summary>The default lifetime, and a limit so that one process with a long lifetime cannot keep all others waiting.</summary>
+    private static readonly TimeSpan MinRestorePause = TimeSpan.FromSeconds(10), MaxRestorePause = TimeSpan.FromMinutes(1);
+
     /// <summary>The highest fencing token so far. It may be raised, but never lowered.</summary>
     public long LastToken { get; init; }
 
-    /// <summary>Says what to do if a new token could be below one from before a loss of data. Grant nothing while there is one.</summary>
+    /// <summary>Whether holders from before a restore may still be at work, unknown to this table. Issue no token meanwhile.</summary>
+    /// <remarks>The pause ends in a call of <see cref="Apply"/>, for which <see cref="GetNextTimer"/> has a timer.</remarks>
     [JsonIgnore]
-    public Option<string> TokenProblem => LastToken >= ForgottenToken
-        ? None
-        : TextFormat.Invariant($"The cluster has lost data, and its fencing tokens have gone back: a process has seen {ForgottenToken}, ")
-            + TextFormat.Invariant($"but the next would be {LastToken + 1}. Stop all voters, and start them with a MinTerm above a ")
-            + TextFormat.Invariant($"thousandth of the highest token in your stores: at least {ForgottenToken / TokensPerTerm + 1}");
+    public bool IsPaused => PauseEnd != TimeSpan.MaxValue;
 
-    /// <summary>The highest token that a holder has reported while the counter was below it; 0 if that has never happened.</summary>
-    /// <remarks>It would not help to continue above this token: other processes may have got higher ones.</remarks>
+    /// <summary>On the replicated clock; the maximum without a pause.</summary>
     [JsonInclude]
-    internal long ForgottenToken { get; init; }
+    internal TimeSpan PauseEnd { get; init; } = TimeSpan.MaxValue;
+
+    /// <summary>The length of a pause that has not begun to count; otherwise zero.</summary>
+    /// <remarks>It counts from the first timer, because the old cluster may serve for as long as the restored one does not.</remarks>
+    [JsonInclude]
+    internal TimeSpan PendingPause { get; init; }
+
+    /// <summary>Of all leases so far.</summary>
+    [JsonInclude]
+    internal TimeSpan LongestLifetime { get; init; }
 
     /// <summary>When to look for expired leases, on the replicated clock; the maximum for never.</summary>
     /// <remarks>Renewals do not move it, so a check may find nothing. Sorting the deadlines would slow every command.</remarks>
@@ -66,13 +74,20 @@ public sealed record LeaseTable
 
     /// <summary>Raises the tokens with the term, so that they grow also after a loss of data.</summary>
     /// <param name="context">That of the command.</param>
-    /// <param name="seenToken">The <see cref="LeaseKeeper.SeenToken"/> of its sender, or 0.</param>
-    public LeaseTable Advance(ApplyContext context, long seenToken)
+    public LeaseTable Advance(ApplyContext context)
     {
         var minToken = checked((long)context.Term.Value * TokensPerTerm);
-        var table = LastToken >= minToken ? this : this with { LastToken = minToken };
-        return seenToken > Math.Max(table.LastToken, ForgottenToken) ? table with { ForgottenToken = seenToken } : table;
+        return LastToken >= minToken ? this : this with { LastToken = minToken };
     }
+
+    /// <summary>Says what to do if a process knows a token above the counter. Then grant nothing to that process.</summary>
+    /// <param name="seenToken">Its <see cref="LeaseKeeper.SeenToken"/>.</param>
+    /// <remarks>The table does not keep the token. It may be wrong, and must not harm other processes.</remarks>
+    public Option<string> FindTokenProblem(long seenToken) => LastToken >= seenToken
+        ? None
+        : TextFormat.Invariant($"This process has seen the fencing token {seenToken}, but the next would be {LastToken + 1}. ")
+            + "If the cluster has lost no data, restart this process. Otherwise stop all voters, and start them with a MinTerm above a "
+            + TextFormat.Invariant($"thousandth of the highest token in your stores: at least {seenToken / TokensPerTerm + 1}");
 
     /// <summary>Adds a lease, which expires unless its holder renews it.</summary>
     /// <param name="id">From <see cref="LeaseKeeper.Add"/>.</param>
@@ -106,13 +121,13 @@ public sealed record LeaseTable
     /// <returns>The new table; the leases that have expired, oldest first; and what the result of the command must carry.</returns>
     public (LeaseTable Table, IReadOnlyList<LeaseId> Expired, LeaseResult Result) Apply(LeaseCommand command, ApplyContext context)
     {
-        var table = Advance(context, (command as LeaseCommand.Renew)?.SeenToken ?? 0);
+        var table = Advance(context);
         return command switch
         {
             LeaseCommand.Renew renew => table.Renew(renew, context),
             LeaseCommand.SetDeadlines(var silent) =>
                 (silent.Fold(table, (current, lease) => current.SetDeadline(lease, context)), [], LeaseResult.Done),
-            LeaseCommand.Expire => table.Expire(context.ElapsedTime),
+            LeaseCommand.Expire => table.AdvancePause(context.ElapsedTime).Expire(context.ElapsedTime),
             LeaseCommand.Revoke(var id) => table.Revoke(id),
             _ => throw Unreachable.Case(command),
         };
@@ -123,15 +138,20 @@ public sealed record LeaseTable
     public Option<Timer<TCommand>> GetNextTimer<TCommand>(Func<LeaseCommand, TCommand> wrap)
     {
         ArgumentNullException.ThrowIfNull(wrap);
-        return NextCheck == TimeSpan.MaxValue ? None : new Timer<TCommand>(NextCheck, wrap(new LeaseCommand.Expire()));
+        var due = Durations.Min(NextCheck, PauseEnd);
+        return due == TimeSpan.MaxValue ? None : new Timer<TCommand>(due, wrap(new LeaseCommand.Expire()));
     }
 
     /// <summary>Refuses all further renewals of the leases. They stay for one lifetime, since their holders may still be at work.</summary>
-    public LeaseTable ApplyRestore(ApplyContext context) => Entries.Aggregate(this, (table, lease) =>
-        table.Set(lease.Key, lease.Value with { IsRevoked = true, Deadline = context.ElapsedTime + lease.Value.Lifetime }));
+    /// <remarks>The latest holders are missing, so the table <see cref="IsPaused"/> for its longest lifetime: 10 s to 1 min.</remarks>
+    public LeaseTable ApplyRestore(ApplyContext context)
+    {
+        var pause = Durations.Min(Durations.Max(LongestLifetime, MinRestorePause), MaxRestorePause);
+        return Entries.Aggregate(this with { PauseEnd = context.ElapsedTime, PendingPause = pause }, (table, lease) =>
+            table.Set(lease.Key, lease.Value with { IsRevoked = true, Deadline = context.ElapsedTime + lease.Value.Lifetime }));
+    }
 
-    internal bool CanRenew(LeaseId id, long token) => TokenProblem.IsNone
-        && Entries.GetValueOrDefault(id) is { IsRevoked: false } entry
+    internal bool CanRenew(LeaseId id, long token) => Entries.GetValueOrDefault(id) is { IsRevoked: false } entry
         && (token == 0 || (token >= entry.FirstToken && token <= entry.LastToken));
 
     internal IReadOnlyList<string> Describe(LeaseId id, DateTimeOffset since, DateTimeOffset now)
@@ -140,8 +160,19 @@ public sealed record LeaseTable
         return [Entries[id].Process, TextFormat.Invariant($"{age}"), Entries[id].IsRevoked ? $"{id} (revoked)" : $"{id}"];
     }
 
-    private LeaseTable Set(LeaseId id, LeaseEntry entry) =>
-        this with { Entries = Entries.SetItem(id, entry), NextCheck = entry.Deadline < NextCheck ? entry.Deadline : NextCheck };
+    private LeaseTable Set(LeaseId id, LeaseEntry entry) => this with
+    {
+        Entries = Entries.SetItem(id, entry),
+        NextCheck = entry.Deadline < NextCheck ? entry.Deadline : NextCheck,
+        LongestLifetime = Durations.Max(LongestLifetime, entry.Lifetime),
+    };
+
+    private LeaseTable AdvancePause(TimeSpan now)
+    {
+        if (PendingPause > TimeSpan.Zero) return this with { PauseEnd = now + PendingPause, PendingPause = TimeSpan.Zero };
+
+        return now < PauseEnd ? this : this with { PauseEnd = TimeSpan.MaxValue };
+    }
 
     /// <remarks>
     /// A process may be able to send although it sees no changes any more. It must not keep a lock or partition unknowingly.
@@ -152,7 +183,7 @@ public sealed record LeaseTable
         foreach (var (number, token) in renew.Claims)
         {
             var id = new LeaseId(renew.Holder, number);
-            if (!CanRenew(id, token)) refused.Add(number);
+            if (renew.SeenToken > LastToken || !CanRenew(id, token)) refused.Add(number);
             else if (token < Entries[id].RequiredToken) outdated.Add(number);
             else table = table.Set(id, Entries[id].Renew(context));
         }

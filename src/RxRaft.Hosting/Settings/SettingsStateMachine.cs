@@ -45,6 +45,16 @@ internal sealed class SettingsStateMachine : JsonStateMachine<SettingsState, Set
         };
     }
 
+    /// <summary>Removes all settings from a copy, as one change that can be undone.</summary>
+    /// <remarks>They would override the files of the copy, and could lead it to the databases of the original.</remarks>
+    public override SettingsState ApplyRestore(SettingsState state, bool isCopy, ApplyContext context)
+    {
+        if (!isCopy) return state;
+
+        var (emptied, _) = Commit(state, state.Values.Clear(), author: "restore as a copy", state.Revision, context);
+        return emptied;
+    }
+
     private static (SettingsState, SettingsResult) Change(SettingsState state, SettingsCommand.Change change, ApplyContext context)
     {
         var problems = change.Conditions.Concat(change.Writes).Select(SettingsKeys.FindProblem);

@@ -30,7 +30,7 @@ internal sealed class GroupBalancer(GroupState group, LeaseTable leases, Func<Gu
         foreach (var seat in assignees) EndSicknessIfProven(seat);
         var isTrialDue = hasHealthyAssignee && assignees.Exists(seat => seat.IsSick && seat.Held < seat.Share);
         foreach (var seat in seats) RevokeAboveShare(seat, isTrialDue);
-        if (assignees is not [] && leases.TokenProblem.IsNone) AssignFree();
+        if (assignees is not [] && !leases.IsPaused) AssignFree();
 
         var changed = seats.Where(seat => seat.HasChanged).Select(seat => KeyValuePair.Create(seat.Id, seat.Member));
         return (group with { Members = group.Members.SetItems(changed), NextReview = FindNextReview() }, leases);

@@ -59,7 +59,7 @@ internal sealed class WorkerStateMachine(int maxMembers = 2_000, int maxGroups =
 
     public override (WorkerTable State, WorkerResult Result) Apply(WorkerTable state, WorkerCommand command, ApplyContext context)
     {
-        var table = state with { Leases = state.Leases.Advance(context, (command as WorkerCommand.Join)?.SeenToken ?? 0) };
+        var table = state with { Leases = state.Leases.Advance(context) };
         return command switch
         {
             WorkerCommand.Join join when FindProblem(table, join) is { IsSome: true } problem => (table, new(problem)),
@@ -119,8 +119,12 @@ internal sealed class WorkerStateMachine(int maxMembers = 2_000, int maxGroups =
     {
         var (leases, expired, result) = table.Leases.Apply(command, context);
         var names = expired is [] ? [] : table.Groups.Keys;
-        return (names.Aggregate(table with { Leases = leases }, (current, name) => RemoveDead(current, name, context)), new(None, result));
+        var rest = names.Aggregate(table with { Leases = leases }, (current, name) => RemoveDead(current, name, context));
+        return (table.Leases.IsPaused && !leases.IsPaused ? RebalanceAll(rest, context) : rest, new(None, result));
     }
+
+    private static WorkerTable RebalanceAll(WorkerTable table, ApplyContext context) =>
+        table.Groups.Aggregate(table, (current, group) => Rebalance(current, group.Key, group.Value, context));
 
     /// <summary>Removes all members without a lease at once, so that no partition goes to one of them.</summary>
     private static WorkerTable RemoveDead(WorkerTable table, string name, ApplyContext context)
@@ -178,7 +182,8 @@ internal sealed class WorkerStateMachine(int maxMembers = 2_000, int maxGroups =
     private Option<string> FindProblem(WorkerTable table, WorkerCommand.Join join)
     {
         var name = join.Member.Group;
-        if ((FindProblem(name, join.Partitions, join.Value) | table.Leases.TokenProblem) is { IsSome: true } problem) return problem;
+        var problem = FindProblem(name, join.Partitions, join.Value) | table.Leases.FindTokenProblem(join.SeenToken);
+        if (problem.IsSome) return problem;
 
         return (table.Groups.GetValueOrDefault(name), table.Find(join.Member)) switch
         {

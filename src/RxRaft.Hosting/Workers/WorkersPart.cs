@@ -66,9 +66,11 @@ internal static class WorkersPart
 /// <param name="Token">See <see cref="MemberState.Token"/>.</param>
 internal sealed record MemberView(ImmutableList<Assignment> Assignments, long Token, MemberStanding Standing)
 {
-    public static MemberView Of(WorkerTable table, MemberKey key) => table.Find(key) is { } member
-        ? new(member.Assignments, member.Token, table.Groups[key.Group].GetStanding(member))
-        : new([], Token: 0, MemberStanding.NoWork);
+    /// <remarks>After a restore, a member may still hold its old lease. It must not return to the partitions of the backup.</remarks>
+    public static MemberView Of(WorkerTable table, MemberKey key) =>
+        table.Find(key) is { } member && !table.Leases.Entries[member.Lease].IsRevoked
+            ? new(member.Assignments, member.Token, table.Groups[key.Group].GetStanding(member))
+            : new([], Token: 0, MemberStanding.NoWork);
 }
 
 /// <summary>The partitions of one member.</summary>

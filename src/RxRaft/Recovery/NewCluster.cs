@@ -22,8 +22,9 @@ internal static class NewCluster
         RaftLog old, Term oldTerm, NodeId self, DateTimeOffset now, bool isCopy = false, Func<ulong>? drawRandom = null)
     {
         drawRandom ??= SegmentHeader.NewSalt;
-        var (identity, disk) = (ClusterIdentity.FromRandom(drawRandom()), new DiskId(drawRandom()));
         var latest   = old.Configuration.Metadata;
+        var identity = isCopy ? ClusterIdentity.FromRandom(drawRandom()) : latest.Identity.CreateSuccessor(drawRandom());
+        var disk     = new DiskId(drawRandom());
         var timeouts = latest.Timeouts;
         var metadata = new ClusterMetadata(latest.LibraryLevel, identity, timeouts, NodeMap.Of((self, disk)), []);
 

@@ -4,7 +4,7 @@ using System.Security.Cryptography;
 
 namespace RxRaft;
 
-/// <summary>Boots a node with what the pure algorithm cannot get by itself: random numbers, the date, and the size of the memory.</summary>
+/// <summary>Boots a node with what the pure algorithm cannot get by itself: random numbers and the size of the memory.</summary>
 internal static class NodeBoot
 {
     /// <summary>Returns the options with a random seed and limits that fit the memory, unless they have their own.</summary>
@@ -38,15 +38,11 @@ internal static class NodeBoot
     public static Transition Boot(RaftNodeOptions options, PersistentState recovered, ulong startId, IReadOnlyList<PartSupport> parts)
     {
         var members = options.InitialConfiguration ?? ClusterConfiguration.Empty;
-        var minTerm = IsRealRun(options) ? GetMinTerm(options.Settings, DateTimeOffset.UtcNow) : options.Settings.MinTerm;
+        var minTerm = IsRealRun(options) ? options.Settings.MinTerm ?? 1 : options.Settings.MinTerm;
         var settings = options.Settings with { MinTerm = minTerm };
         return Raft.Boot(
             options.Id, members, settings, recovered, startId, options.Transport.Address, options.Simulation.MaxLibraryLevel, parts);
     }
-
-    /// <summary>The Unix time in milliseconds grows faster than terms do, so it is above those that all voters may have lost.</summary>
-    public static ulong GetMinTerm(ProtocolSettings settings, DateTimeOffset date) =>
-        settings.MinTerm is 0 ? 0 : Math.Max(settings.MinTerm ?? 0, (ulong)Math.Max(1, date.ToUnixTimeMilliseconds()));
 
     public static bool IsRealRun(RaftNodeOptions options) => options is { Simulation.StartId: null, Scheduler: null or LocalScheduler };
 }

@@ -86,8 +86,9 @@ internal sealed class NodeRuntime : IDisposable
     /// <summary>Starts the node with its state machines. Without any, it needs no monitor.</summary>
     public void Start(StateMachineWorker stateMachine, StateMachineMonitor? monitor)
     {
-        // Only a state machine uses dates, so other nodes need not compare their clocks.
-        if (monitor is not null && wallClock is not null) bootTransition = WallClocks.OnStart(bootTransition, wallClock.Start);
+        // Only a state machine and the first term use dates, so other nodes need not compare their clocks.
+        var usesDates = monitor is not null || bootTransition.State.Settings.MinTerm > 0;
+        if (usesDates && wallClock is not null) bootTransition = WallClocks.OnStart(bootTransition, wallClock.Start);
 
         var stateMachineWork = new SingleSubscriberBuffer<StateMachineWorkItem>();
         var inputs = CollectInputs(stateMachine.Run(stateMachineWork), monitor);
@@ -154,7 +155,7 @@ internal sealed class NodeRuntime : IDisposable
         var busyLinks = transport.BusyLinks.Select(Input (peer) => new Input.LinkBusy(peer));
         var foreignPeers = transport.ForeignPeers.Select(Input (peer) => new Input.ForeignPeerFound(peer));
         var alarms = transport.Alarms.Prepend([]).Buffer(2, 1).SelectMany(pair => FindAlarmChanges(pair[0], pair[^1]));
-        var measurements = monitor?.Run(Threads.Node, wallClock) ?? Observable.Never<Input>();
+        var measurements = monitor?.Run(Threads.Node, wallClock) ?? WatchWallClock();
         var reachability = new ReachabilityMonitor(transport, () => View.State).Run(Threads.Node);
         return new InputSources(
             Local: Seq(
@@ -163,6 +164,10 @@ internal sealed class NodeRuntime : IDisposable
             Messages: transport.Received.Select(Senders.RemoveUnknown),
             OperatorRequests: operatorInputs);
     }
+
+    private IObservable<Input> WatchWallClock() => bootTransition.State.Clock.WallClockStart.IsSome
+        ? Observable.Interval(TimeSpan.FromSeconds(1), Threads.Node).Select(_ => wallClock!.FindChange()!).OfType<Input>()
+        : Observable.Never<Input>();
 
     private static IEnumerable<Input> FindAlarmChanges(IReadOnlyList<Alarm> before, IReadOnlyList<Alarm> after) =>
         before.ExceptBy(after.Select(alarm => alarm.Kind), alarm => alarm.Kind).Select(ended => new Input.AlarmChanged(ended.Kind, None))

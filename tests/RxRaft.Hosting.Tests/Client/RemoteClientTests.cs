@@ -305,7 +305,7 @@ public sealed class RemoteClientTests
         await using var results = commands.Reader.ReadAllAsync().ProposeTo(client).GetAsyncEnumerator();
         commands.Writer.TryWrite(new Append("x", "a"));
         await results.MoveNextAsync();
-        await cluster.Stop(S1, losesStorage: true);
+        await cluster.StopAndRestoreEmptyBackup(S1);
         cluster.Start(S1);
         await client.ReadStateAsync();
 

@@ -92,7 +92,7 @@ public sealed class RemoteFeedTests
         await client.ProposeAsync("old");
         var items = await SubscribeAsync(client.Changes());
 
-        await cluster.Stop(S1, losesStorage: true);
+        await cluster.StopAndRestoreEmptyBackup(S1);
         cluster.Start(S1, new Lines());
 
         await WaitUntil(() => items.OfType<Item.Reset>().Count() == 2);

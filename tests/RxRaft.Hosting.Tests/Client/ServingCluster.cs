@@ -1,6 +1,7 @@
 using System.Collections.Generic;
 using System.Linq;
 using System.Net;
+using System.Reactive.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 using RxRaft.Testing;
@@ -73,6 +74,18 @@ internal sealed class ServingCluster : IAsyncDisposable
         await stopped.Transport.DisposeAsync();
         await stopped.Node.DisposeAsync();
         if (losesStorage) storages.Remove(id);
+    }
+
+    /// <summary>Loses all commands. Unlike after a loss of the storage, clients follow to the new cluster.</summary>
+    public async Task StopAndRestoreEmptyBackup(NodeId id)
+    {
+        await Stop(id);
+        var old = storages[id].Recover();
+        var restored = NewCluster.Create(old.Log.TruncateAfter(LogIndex.Zero), old.CurrentTerm, id, DateTimeOffset.UtcNow);
+        var (term, vote, log) = restored;
+        var write = new Effect.Persist(term, vote, log.Snapshot, log.Base, LogIndex.Zero, log.EntriesAfter(LogIndex.Zero), log.Last);
+        storages[id] = new();
+        await storages[id].Persist(write with { Metadata = restored.Metadata });
     }
 
     /// <summary>Waits until all running nodes are voters that know the same running leader.</summary>

@@ -48,7 +48,7 @@ public sealed class ExceptionSafeLoggerTests
         await hosts.GetService<RaftHost>().Monitoring.WaitAsync(TestHosts.MaxWait);
 
         Assert.True(hosts.GetService<IHostApplicationLifetime>().ApplicationStopping.IsCancellationRequested);
-        Assert.Equal(RaftHost.HaltedExitCode, Environment.ExitCode);
+        Assert.Equal(1, Environment.ExitCode);
     }
 
     private sealed class ServiceState

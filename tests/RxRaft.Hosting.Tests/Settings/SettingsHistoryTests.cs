@@ -124,6 +124,19 @@ public sealed class SettingsHistoryTests
         Assert.Empty(state.Rejections);
     }
 
+    [Fact]
+    public void Copy_for_tests_gets_the_settings_of_the_original_only_by_an_undo()
+    {
+        Set("Database", "production");
+        Assert.Same(state, SettingsStateMachine.Instance.ApplyRestore(state, isCopy: false, default));
+
+        state = SettingsStateMachine.Instance.ApplyRestore(state, isCopy: true, default);
+        Assert.Empty(state.Values);
+
+        Undo(state.Revision);
+        Assert.Equal("production", state.Values["database"]);
+    }
+
     private void Set(string key, string value) => Apply(new SettingsChange().Set(key, value).Command);
 
     private SettingsResult Undo(long revision) => Apply(new SettingsCommand.Undo(revision, "ada"));

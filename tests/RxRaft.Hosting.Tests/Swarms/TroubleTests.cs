@@ -9,8 +9,7 @@ namespace RxRaft.Hosting.Swarms;
 
 public sealed class TroubleTests
 {
-    public static TheoryData<string> Survivable =>
-        [.. Troubles.All.Except([Troubles.ReusedAddress]).Select(trouble => trouble.Name)];
+    public static TheoryData<string> Survivable => [.. Troubles.All.Select(trouble => trouble.Name)];
 
     [Theory, MemberData(nameof(Survivable))]
     [Trait(Category.Name, Category.Slow)]

@@ -62,7 +62,7 @@ public sealed class WorkerStateMachineTests
     }
 
     [Fact]
-    public void Tokens_jump_with_the_term_and_a_cluster_below_a_seen_token_refuses_members()
+    public void Tokens_jump_with_the_term_and_a_cluster_below_a_seen_token_refuses_that_member()
     {
         Start(1);
 
@@ -73,11 +73,44 @@ public sealed class WorkerStateMachineTests
     }
 
     [Fact]
+    public void Wrong_token_of_one_member_keeps_no_other_from_its_partitions()
+    {
+        Apply(CreateJoin(2) with { SeenToken = long.MaxValue });
+
+        Start(1);
+
+        Assert.Equal([1, 2, 3, 4], GetTokens(1).ToList());
+    }
+
+    [Fact]
     public void Restored_cluster_renews_no_earlier_lease()
     {
         Start(1);
 
         Assert.False(Machine.ApplyRestore(table, isCopy: false, default).Leases.CanRenew(CreateJoin(1).Lease, token: 0));
+    }
+
+    [Fact]
+    public void Restored_cluster_assigns_nothing_while_members_that_it_does_not_know_may_work()
+    {
+        table = Machine.ApplyRestore(table, isCopy: false, default);
+        Apply(Machine.Wrap(new LeaseCommand.Expire()));
+        Apply(CreateJoin(1) with { Lifetime = TimeSpan.FromMinutes(1) });
+        Apply(CreateReport(1));
+        Assert.Empty(GetTokens(1));
+
+        Apply(Machine.Wrap(new LeaseCommand.Expire()), new() { ElapsedTime = TimeSpan.FromSeconds(10) });
+
+        Assert.Equal([1, 2, 3, 4], GetTokens(1).ToList());
+    }
+
+    [Fact]
+    public void Member_does_not_see_the_partitions_that_it_had_in_the_backup()
+    {
+        Start(1);
+
+        Assert.NotEmpty(MemberView.Of(table, GetKey(1)).Assignments);
+        Assert.Empty(MemberView.Of(Machine.ApplyRestore(table, isCopy: false, default), GetKey(1)).Assignments);
     }
 
     [Fact]

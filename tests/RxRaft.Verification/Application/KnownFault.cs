@@ -27,11 +27,6 @@ internal sealed record KnownFault(string Name, string[] Causes, string[] Rules)
         new("upgrade-limit-ignores-part", ["rollback of a new level of a part", "rollback of a new part"], NothingApplied),
         new("migration-stops-all-nodes", ["upgrade to a migration that throws", "rollback of a migration that throws"],
             [.. NothingApplied, "the remedy for ApplyStopped works"]),
-        new("reused-address", ["reused address"],
-        [
-            "acknowledged commands stay", "acknowledged commands of a part stay", "settings never go back", "one compare-and-set wins",
-            "work ends before it starts elsewhere", "fencing tokens grow",
-        ]),
     ];
 
     public bool MayExplain(SwarmFailure failure, SwarmResult run) => Rules.Contains(failure.Rule) && Causes.Intersect(run.Troubles).Any();

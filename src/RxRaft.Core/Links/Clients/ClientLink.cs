@@ -14,6 +14,12 @@ internal sealed record ServerStatus(NodeId Node, ulong Term, ulong Leader, bool 
     /// <summary>Why commands fail or wait there although it <see cref="CanServe"/>; empty if it knows no cause.</summary>
     public string Problem { get; init; } = "";
 
+    /// <summary>None while the node is blank.</summary>
+    public ClusterIdentity Cluster { get; init; }
+
+    /// <summary>The number of nodes that it knows: members, former members and listed peers.</summary>
+    public uint KnownNodes { get; init; }
+
     public bool CanServe => IsReady && Leader != 0;
 
     /// <summary>Orders nodes from the worst to the best. A leader that is cut off loses against a follower in a later term.</summary>
@@ -43,12 +49,31 @@ internal abstract record LinkCondition
 
     public sealed record Open(ServerStatus Status) : LinkCondition;
 
+    /// <summary>It leads to a node that is not known to be of the client's cluster, and so gets no requests.</summary>
+    /// <param name="Status">The latest one.</param>
+    /// <param name="IsConnected">False while the address is dialed again.</param>
+    /// <param name="Problem">What was reported about it; none at first.</param>
+    public sealed record Foreign(ServerStatus Status, bool IsConnected, Option<string> Problem) : LinkCondition;
+
     /// <summary>Its connection or its latest attempt has failed, possibly because the node has not called <c>ServeClients</c>.</summary>
     public sealed record Failed(string Problem, bool ServesNoClients) : LinkCondition;
 }
 
 /// <summary>One address to which a client keeps a connection.</summary>
-internal sealed record ClientLink(long Id, string Address, LinkOrigin Origin, LinkCondition Condition);
+internal sealed record ClientLink(long Id, string Address, LinkOrigin Origin, LinkCondition Condition)
+{
+    public Option<ServerStatus> LastStatus => Condition switch
+    {
+        LinkCondition.Open open => Some(open.Status),
+        LinkCondition.Foreign foreign => Some(foreign.Status),
+        LinkCondition.Connecting or LinkCondition.Failed => None,
+        _ => throw Unreachable.Case(Condition),
+    };
+
+    /// <summary>What was last reported about it, unless it is open.</summary>
+    public Option<string> Problem =>
+        Condition is LinkCondition.Foreign foreign ? foreign.Problem : Optional((Condition as LinkCondition.Failed)?.Problem!);
+}
 
 /// <summary>A <see cref="ClientLink"/> that has a connection.</summary>
 internal sealed record OpenLink(long Id, ServerStatus Status);

@@ -25,6 +25,9 @@ internal abstract record RouteEffect
 
     public sealed record RemoveLink(long Link) : RouteEffect;
 
+    /// <summary>Closes the connection of a link without a report, and dials its address again.</summary>
+    public sealed record Reconnect(long Link) : RouteEffect;
+
     /// <summary>Tells the application that a connection has opened, or has a new problem.</summary>
     public sealed record Report(string Address, Option<string> Problem) : RouteEffect;
 
@@ -45,14 +48,21 @@ internal sealed record ClientRoute(TimeSpan ProbeInterval) : IReducer<ClientRout
     /// <summary>For each address. More than one, because a load balancer may lead a probe to a dead node.</summary>
     private const int MaxRunningProbes = 2;
 
+    /// <summary>For so long a connection to a foreign node stays, and a new client waits for a majority of its addresses.</summary>
+    private static readonly TimeSpan ReviewDelay = TimeSpan.FromSeconds(1);
+
+    public ClusterChoice Cluster { get; init; } = new();
+
+    /// <inheritdoc cref="ClusterChoice.FindReplacement"/>
+    public Option<ClusterIdentity> Replacement => Cluster.FindReplacement(Links);
+
     /// <summary>The link that gets the requests.</summary>
     public Option<OpenLink> Best { get; private init; }
 
     /// <summary>Grows whenever that link, its term or its leader changes.</summary>
     public long Version { get; private init; }
 
-    /// <summary>The time of the next probes.</summary>
-    public MonotonicTime Deadline { get; private init; } = MonotonicTime.Never;
+    public MonotonicTime Deadline => MonotonicTime.Min(NextProbes, NextReview);
 
     public Seq<OpenLink> OpenLinks =>
         Links.Choose(link => link.Condition is Open(var status) ? Some(new OpenLink(link.Id, status)) : None).Strict();
@@ -63,11 +73,11 @@ internal sealed record ClientRoute(TimeSpan ProbeInterval) : IReducer<ClientRout
     /// <summary>Says why some addresses are not connected; empty if all are.</summary>
     public string Problems => string.Join("; ", Links
         .Filter(link => link is { Condition: not Open, Origin: not LinkOrigin.Probe })
-        .Map(link => $"{link.Address}: {(link.Condition as Failed)?.Problem ?? "connecting"}"));
+        .Map(link => $"{link.Address}: {Describe(link)}"));
 
-    /// <summary>The end of subscriptions that would wait for ever, because every address has said that it serves no clients.</summary>
+    /// <summary>The end of subscriptions that would wait for ever: no address serves clients, or the cluster was replaced.</summary>
     public Option<RequestOutcome.Rejected> Refusal =>
-        !Links.IsEmpty && Links.ForAll(link => link.Condition is Failed { ServesNoClients: true })
+        Replacement.IsSome || (!Links.IsEmpty && Links.ForAll(link => link.Condition is Failed { ServesNoClients: true }))
             ? new RequestOutcome.Rejected(RejectionCause.InvalidRequest, Problems)
             : None;
 
@@ -75,13 +85,18 @@ internal sealed record ClientRoute(TimeSpan ProbeInterval) : IReducer<ClientRout
 
     private long AddedLinks { get; init; }
 
+    private MonotonicTime NextProbes { get; init; } = MonotonicTime.Never;
+
+    private MonotonicTime NextReview { get; init; } = MonotonicTime.Never;
+
     /// <summary>The number of rounds since the best node could last serve.</summary>
     private int ProbeRounds { get; init; }
 
     public Next Step(RouteInput input, MonotonicTime now) => Apply(input, now)
         .Then(route => route.SelectBest())
         .Then(route => route.FollowMembers())
-        .Then(route => route.PlanProbes(now));
+        .Then(route => route.PlanProbes(now))
+        .Then(route => route.PlanReview(now));
 
     /// <summary>Of equal nodes, the current one stays.</summary>
     public Option<OpenLink> FindBest(Seq<OpenLink> candidates) => candidates.FindBest(link => (link.Status.Rank, IsBest(link.Id)));
@@ -101,16 +116,64 @@ internal sealed record ClientRoute(TimeSpan ProbeInterval) : IReducer<ClientRout
     private static bool MayBeBalanced(ClientLink link) => link is { Origin: LinkOrigin.Configured, Condition: Open(var status) }
         && !status.Members.Exists(new MemberAddress(status.Node, link.Address).Equals);
 
+    private string Describe(ClientLink link) =>
+        link.Condition is Foreign foreign ? Cluster.Explain(foreign.Status, Links) : link.Problem.IfNone("connecting");
+
     private Next Apply(RouteInput input, MonotonicTime now) => input switch
     {
         RouteInput.Start(var addresses) => AddAll(addresses, LinkOrigin.Configured),
-        RouteInput.Tick => now < Deadline ? this : Probe(now),
+        RouteInput.Tick => ReviewIfDue(now).Then(route => now < route.NextProbes ? route : route.Probe(now)),
         RouteInput.LinkChanged(var id, var condition) =>
             Links.Find(link => link.Id == id).Case is ClientLink changed ? OnChange(changed, condition) : this,
         _ => throw Unreachable.Case(input),
     };
 
-    private Next OnChange(ClientLink link, LinkCondition condition) => (link, condition) switch
+    private Next OnChange(ClientLink link, LinkCondition condition)
+    {
+        var answers = Set(link with { Condition = condition }).State.Links;
+        var chosen = this with { Cluster = Cluster.Update(answers) };
+        return chosen.Record(link, chosen.Classify(link, condition)).Then(route => route.ClassifyAll());
+    }
+
+    /// <summary>Only a connection to the client's own cluster counts as open.</summary>
+    private LinkCondition Classify(ClientLink link, LinkCondition condition) => condition switch
+    {
+        Open(var status) when !Cluster.Includes(status) => new Foreign(status, IsConnected: true, link.Problem),
+        Foreign(var status, IsConnected: true, _) when Cluster.Includes(status) => new Open(status),
+        Connecting or Open or Foreign or Failed => condition,
+        _ => throw Unreachable.Case(condition),
+    };
+
+    private Next ClassifyAll() => new Next(this).ThenEach(
+        Links.Keep(link => link.LastStatus.IsSome), (route, link) => route.Record(link, Classify(link, link.Condition)));
+
+    private Next ReviewIfDue(MonotonicTime now)
+    {
+        if (now < NextReview) return this;
+
+        var chosen = this with { Cluster = Cluster.EndWait(Links), NextReview = MonotonicTime.Never };
+        return chosen.ClassifyAll().Then(route => new Next(route).ThenEach(route.Links, (current, link) => current.LeaveIfForeign(link)));
+    }
+
+    /// <summary>The address may lead to the right node by now, but only a new connection shows that.</summary>
+    private Next LeaveIfForeign(ClientLink link)
+    {
+        if (link.Condition is not Foreign(var status, IsConnected: true, var reported)) return this;
+
+        var problem = Cluster.Explain(status, Links);
+        var left = Set(link with { Condition = new Foreign(status, IsConnected: false, problem) }).With(new RouteEffect.Reconnect(link.Id));
+
+        // A blank node is usual while a cluster starts or grows.
+        return reported.Is(problem) || status.Cluster == ClusterIdentity.None
+            ? left
+            : left.With(new RouteEffect.Report(link.Address, problem));
+    }
+
+    private Next PlanReview(MonotonicTime now) => Links.Exists(link => link.Condition is Foreign { IsConnected: true })
+        ? this with { NextReview = MonotonicTime.Min(NextReview, now + ReviewDelay) }
+        : this with { NextReview = MonotonicTime.Never };
+
+    private Next Record(ClientLink link, LinkCondition condition) => (link, condition) switch
     {
         ({ Origin: LinkOrigin.Probe }, Open { Status.CanServe: true }) => Adopt(link with { Condition = condition }),
         ({ Origin: LinkOrigin.Probe }, _) => RemoveAll(other => other.Id == link.Id),
@@ -126,7 +189,7 @@ internal sealed record ClientRoute(TimeSpan ProbeInterval) : IReducer<ClientRout
         var rounds = ProbeRounds + 1;
         var interval = ProbeInterval * (1 << Math.Clamp(rounds - QuickProbeRounds + 1, 0, MaxProbeDoublings));
         var addresses = Links.Filter(MayBeBalanced).Map(link => link.Address).Filter(address => CountProbes(address) < MaxRunningProbes);
-        return (this with { Deadline = now + interval, ProbeRounds = rounds }).AddAll(addresses, LinkOrigin.Probe);
+        return (this with { NextProbes = now + interval, ProbeRounds = rounds }).AddAll(addresses, LinkOrigin.Probe);
     }
 
     private int CountProbes(string address) => Links.Filter(link => link.Origin == LinkOrigin.Probe && link.Address == address).Count;
@@ -136,8 +199,8 @@ internal sealed record ClientRoute(TimeSpan ProbeInterval) : IReducer<ClientRout
         .With(new RouteEffect.Report(probe.Address, None));
 
     private Next PlanProbes(MonotonicTime now) => Best.Exists(best => !best.Status.CanServe)
-        ? this with { Deadline = Deadline == MonotonicTime.Never ? now + ProbeInterval : Deadline }
-        : (this with { Deadline = MonotonicTime.Never, ProbeRounds = 0 }).RemoveAll(link => link.Origin == LinkOrigin.Probe);
+        ? this with { NextProbes = NextProbes == MonotonicTime.Never ? now + ProbeInterval : NextProbes }
+        : (this with { NextProbes = MonotonicTime.Never, ProbeRounds = 0 }).RemoveAll(link => link.Origin == LinkOrigin.Probe);
 
     private Next SelectBest()
     {

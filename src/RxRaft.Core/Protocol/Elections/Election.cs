@@ -44,19 +44,25 @@ internal static class Election
     /// <summary>Returns the term of the node's next election.</summary>
     /// <remarks>
     /// An addition to §3.4, for fencing tokens: a node that knows no leader since its start cannot tell whether all voters have lost later
-    /// terms. So it skips to <see cref="ProtocolSettings.MinTerm"/>, plus the milliseconds since its start. Transfers and early elections
+    /// terms. So it skips to the Unix time in milliseconds by the majority's clock, which grows faster than terms do. It skips at least to
+    /// <see cref="ProtocolSettings.MinTerm"/>, plus the milliseconds since its start. Transfers and early elections
     /// rely on consecutive terms, but they need a known leader.
     /// </remarks>
     public static Term GetElectionTerm(NodeState state)
     {
         var next = state.CurrentTerm.Next;
-        if (state.Settings.MinTerm is not (> 0 and var atStart) || state.LastLeaderTerm != Term.Zero) return next;
+        if (!SkipsToDate(state)) return next;
+
+        var atStart = state.Settings.MinTerm.GetValueOrDefault();
+        var now = Math.Max(atStart + (ulong)state.Now.SinceStart.TotalMilliseconds, WallClocks.GetUnixTime(state));
 
         // Rounded, so that two candidates usually have the same term. Otherwise the loser would depose the winner.
-        var now = atStart + (ulong)state.Now.SinceStart.TotalMilliseconds;
         var rounded = now - now % (ulong)Math.Ceiling(state.Settings.MinElectionTimeout.TotalMilliseconds);
         return new(Math.Max(next.Value, Math.Max(atStart, rounded)));
     }
+
+    /// <summary>Whether the term of the node's next election comes from the date.</summary>
+    public static bool SkipsToDate(NodeState state) => state.Settings.MinTerm > 0 && state.LastLeaderTerm == Term.Zero;
 
     /// <summary>Counts the candidate's own vote as soon as it is durable.</summary>
     /// <remarks>

@@ -8,6 +8,9 @@ namespace RxRaft.Protocol;
 /// </remarks>
 internal static class WallClocks
 {
+    /// <summary>The start of 1970, in milliseconds since the year 1.</summary>
+    private const long UnixEpoch = 62_135_596_800_000;
+
     /// <summary>By how much two wall clocks may differ and still agree. With NTP they differ by milliseconds.</summary>
     private static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(2);
 
@@ -63,8 +66,16 @@ internal static class WallClocks
     public static ClockState OnElected(NodeState state) =>
         LacksReadings(state) ? state.Clock with { WaitEnd = state.Now + state.Settings.MaxElectionTimeout } : state.Clock;
 
-    /// <summary>Whether a new leader appends no commands yet, because a reading that is under way may decide their date.</summary>
-    public static bool MustCommandsWait(NodeState state) => state.Now < state.Clock.WaitEnd && LacksReadings(state);
+    /// <summary>Begins the wait of a node that needs the date for its term. It waits only once, at most until its next pre-vote.</summary>
+    public static ClockState OnFirstPreVoteWon(NodeState state) => LacksReadings(state) && state.Clock.WaitEnd == MonotonicTime.Zero
+        ? state.Clock with { NextComparison = state.Now, WaitEnd = state.ElectionDeadline }
+        : state.Clock;
+
+    /// <summary>Returns the cluster's clock as the Unix time in milliseconds; 0 without a clock, or before 1970.</summary>
+    public static ulong GetUnixTime(NodeState state) => (ulong)Math.Max(0, state.Clock.GetWallClock(state.Now) - UnixEpoch);
+
+    /// <summary>Whether the first election or the first commands wait, because a reading that is under way may decide the date.</summary>
+    public static bool AwaitsDate(NodeState state) => state.Now < state.Clock.WaitEnd && LacksReadings(state);
 
     /// <summary>Whether the cluster's clock is more than a guess. A single voter has no other clock to compare its own with.</summary>
     public static bool IsConfirmed(NodeState state) => state.Clock.IsAgreed || state.IsQuorumAlone;
@@ -94,7 +105,7 @@ internal static class WallClocks
             IsOutvoted = reply.IsOutvoted,
         };
         var clock = state.Clock with { Peers = state.Clock.Peers.AddOrUpdate(from, reading) };
-        return SelectClusterClock(state with { Clock = clock }).ToTransition();
+        return SelectClusterClock(state with { Clock = clock }).ToTransition().Then(PreVotePhase.OnClockRead);
     }
 
     private static bool IsOfSameCluster(NodeState state, RaftMessage message) =>

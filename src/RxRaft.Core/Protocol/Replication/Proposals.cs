@@ -136,7 +136,7 @@ internal static class Proposals
         new(state, Proposal.Unpack(proposals).Map(proposal => CreateAnswer(state, from, proposal, outcome)).Strict(), []);
 
     private static Transition AppendOrHold(NodeState state, Leader leader, Option<NodeId> from, Seq<Proposal> proposals) =>
-        state.IsServicePaused || WallClocks.MustCommandsWait(state) ? AnswerAll(state, from, proposals, new RequestOutcome.NotLeader(None))
+        state.IsServicePaused || WallClocks.AwaitsDate(state) ? AnswerAll(state, from, proposals, new RequestOutcome.NotLeader(None))
         : SpaceShortage.RejectsCommands(state, leader)
             ? RejectAll(state, from, proposals, SpaceShortage.CreateOutcome(state, leader, isForwarded: from.IsSome))
         : leader.Requests.FinalTrial is not null

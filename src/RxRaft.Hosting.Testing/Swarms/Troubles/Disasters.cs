@@ -8,8 +8,8 @@ namespace RxRaft.Testing;
 /// <summary>The procedures of operations/recovering.md, each with the loss that calls for it.</summary>
 internal static class Disasters
 {
-    /// <summary>The guide to locks asks for the lifetime of a lease between two clusters. By default that is 10 s.</summary>
-    private static readonly TimeSpan Downtime = TimeSpan.FromSeconds(15);
+    /// <summary>Shorter than a lease, so that the holders of the old cluster are still at work.</summary>
+    private static readonly TimeSpan Downtime = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan CopyLifetime = TimeSpan.FromSeconds(15);
 

@@ -68,12 +68,13 @@ public static class Troubles
         new("slow handshakes", Faults.SlowDownHandshakes) { Targets = _ => true, CanLast = true };
 
     /// <summary>A node is down, and its name leads clients to a younger cluster of the same application.</summary>
+    /// <remarks>It needs three nodes. With fewer addresses, a client that starts meanwhile cannot tell which cluster is meant.</remarks>
     public static Trouble ReusedAddress { get; } = new("reused address", Faults.ReuseAddress)
     {
         Targets = process => process.IsNode,
         CanLast = true,
         Alarms = Unreachable,
-        IsPossible = swarm => swarm.Clients is not [],
+        IsPossible = swarm => swarm.Clients is not [] && HasThreeNodes(swarm),
     };
 
     /// <summary>The free space of a node is below its reserve.</summary>
@@ -165,18 +166,18 @@ public static class Troubles
     /// <summary>The operator restores a backup as a copy beside the cluster. See <see cref="Swarm.AlwaysInCopy"/>.</summary>
     public static Trouble CopyForTests { get; } = new("copy for tests", Disasters.Copy) { IsProcedure = true };
 
-    /// <summary>The troubles of a new swarm: those that lose no data, need no second release, and that RxRaft itself survives.</summary>
+    /// <summary>The troubles of a new swarm: those that lose no data, and need no second release.</summary>
     public static IReadOnlyList<Trouble> Default { get; } =
     [
         Crash, Kill, Stop, CrashWithinStep, Outage, Pause, Suspend, Isolation, Partition, OneWayCut, LossyNetwork, SlowHandshakes,
         SlowDisk, WrongClock, LeadershipTransfer, Snapshots, RollingRestart, FullRestart, MemberChange, LostDisk,
-        CrashLoop, LowDisk, FullDisk, StalledApply, DamagedSnapshot,
+        CrashLoop, LowDisk, FullDisk, StalledApply, DamagedSnapshot, ReusedAddress,
     ];
 
     /// <summary>All built-in troubles except <see cref="RollbackWithoutLimit"/>, which is a mistake with most releases.</summary>
     public static IReadOnlyList<Trouble> All { get; } =
     [
-        .. Default, ReusedAddress, Burst, Upgrade, Rollback, Restore, Recovery, CopyForTests,
+        .. Default, Burst, Upgrade, Rollback, Restore, Recovery, CopyForTests,
     ];
 
     private static bool HasThreeNodes(SwarmDefinition swarm) => swarm.Nodes!.Count >= 3;

@@ -10,10 +10,7 @@ internal sealed record AddressBook(TcpTransportOptions Options)
     private const int MaxOfferedAddresses = 4;
 
     /// <summary>The address that this node announces; null if it has none that others could use.</summary>
-    public string? Own { get; } =
-        Options.Peers.TryGetValue(Options.NodeId, out var own) && PeerAddress.FindProblem(PeerAddress.Format(own), Options) is null
-            ? PeerAddress.Format(own)
-            : null;
+    public string? Own { get; } = Options.FindOwnAddress();
 
     /// <summary>From the options and <see cref="TcpTransport.AddPeer"/>.</summary>
     public Map<Ascending<NodeId>, NodeId, EndPoint> Configured { get; init; } = [];

@@ -115,7 +115,7 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
         NodeMap.From(peers.All.Select(peer => (peer.Id, PeerAddress.Format(peer.Address)))), (all, own) => all.Add(NodeId, own))
         .ToValueDictionary();
 
-    /// <summary>This node's own entry in <see cref="TcpTransportOptions.Peers"/>; null if it has none that others could use.</summary>
+    /// <summary>The address that this node announces, or null: see <see cref="TcpTransportOptions.Peers"/>.</summary>
     public string? Address => peers.Book.Own;
 
     /// <inheritdoc cref="OperatorChannel"/>

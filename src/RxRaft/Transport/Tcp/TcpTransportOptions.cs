@@ -37,7 +37,8 @@ public sealed record TcpTransportOptions : TcpConnectionOptions
     /// <remarks>
     /// An address is an <see cref="IPEndPoint"/> or a <see cref="DnsEndPoint"/>, with a port above 0. DNS names are resolved
     /// again after a failure. Ids must not be 0. The entry for this node itself is the address that it announces, unless others
-    /// could not use it, such as 0.0.0.0 or port 0.
+    /// could not use it, such as 0.0.0.0 or port 0. Without that entry it announces <see cref="Listen"/> by the same rule. So the entry is
+    /// required if the node listens on all interfaces at a fixed port.
     /// </remarks>
     public IReadOnlyDictionary<NodeId, EndPoint> Peers { get; init; } =
         ImmutableDictionary<NodeId, EndPoint>.Empty;
@@ -73,8 +74,15 @@ public sealed record TcpTransportOptions : TcpConnectionOptions
         ArgumentNullException.ThrowIfNull(Listen);
         if (Cluster == default) throw new ArgumentException($"{nameof(Cluster)} has no name");
 
-        var problems = Problems;
+        var problems = Problems + FindMissingOwnEntry().ToSeq();
         return problems.IsEmpty ? this : throw new ArgumentException(string.Join("; ", problems));
+    }
+
+    /// <summary>Returns the address that this node announces; null if it has none that others could use.</summary>
+    internal string? FindOwnAddress()
+    {
+        var own = PeerAddress.Format(Peers.GetValueOrDefault(NodeId) ?? Listen);
+        return PeerAddress.FindProblem(own, this) is null ? own : null;
     }
 
     /// <summary>Returns an error message if a node cannot be a peer at an address.</summary>
@@ -89,6 +97,12 @@ public sealed record TcpTransportOptions : TcpConnectionOptions
 
     /// <summary>An error message for each invalid option, with its value.</summary>
     internal Seq<string> Problems => toSeq(FindProblems()).Strict();
+
+    /// <remarks>Port 0 is exempt, because the address is not known before the start.</remarks>
+    private Option<string> FindMissingOwnEntry() =>
+        !Peers.ContainsKey(NodeId) && Listen.Port > 0 && PeerAddress.FindProblem($"{Listen}", allowsAnyHost: true) is not null
+            ? $"{nameof(Peers)} lacks {NodeId} itself, and new members cannot answer it at {Listen}: add the address where others reach it"
+            : None;
 
     private IEnumerable<string> FindProblems()
     {

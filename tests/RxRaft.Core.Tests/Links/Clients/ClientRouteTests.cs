@@ -7,7 +7,10 @@ namespace RxRaft.Tests;
 
 public sealed class ClientRouteTests
 {
-    private readonly ReducerRun<ClientRoute, RouteInput, RouteEffect> run = new(new(ProbeInterval: Ms(1_000)), new Tick());
+    /// <summary>A client that has already chosen its cluster.</summary>
+    internal static readonly ClientRoute Initial = new(ProbeInterval: Ms(1_000)) { Cluster = new(Own: new(7)) };
+
+    private readonly ReducerRun<ClientRoute, RouteInput, RouteEffect> run = new(Initial, new Tick());
 
     public ClientRouteTests() => run.Given(new Start(Seq("a", "b")));
 
@@ -164,7 +167,7 @@ public sealed class ClientRouteTests
 
     /// <summary>A link has reached the node with its own number. Leader 0 is none.</summary>
     internal static LinkChanged Opened(long link, ulong leader, ulong term = 1, bool isReady = true, MemberAddress[]? members = null) =>
-        new(link, new LinkCondition.Open(new(new((ulong)link), term, leader, isReady, toSeq(members ?? []))));
+        new(link, new LinkCondition.Open(new(new((ulong)link), term, leader, isReady, toSeq(members ?? [])) { Cluster = new(7) }));
 
     internal static LinkChanged Lost(long link, bool servesNoClients = false) =>
         new(link, new LinkCondition.Failed("refused", servesNoClients));

@@ -10,7 +10,7 @@ public sealed class FeedRouteTests
     private static readonly Rejected Full = new(new RequestOutcome.Rejected(RejectionCause.TooManySubscribers, "full"));
 
     private readonly ReducerRun<FeedRoute, FeedInput, FeedEffect> run =
-        new(new(new(Ms(1_000)), MaxSilence: Ms(3_000), new(1)), new Tick(LastPartialFrameAt: Time(0)));
+        new(new(Initial, MaxSilence: Ms(3_000), new(1)), new Tick(LastPartialFrameAt: Time(0)));
 
     /// <summary>The feed comes from the leader on link 1. Link 2 reaches a follower.</summary>
     public FeedRouteTests()

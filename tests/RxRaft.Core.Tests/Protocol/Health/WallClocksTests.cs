@@ -101,9 +101,9 @@ public sealed class WallClocksTests
     {
         var leader = SetClock(Given.Candidate(), 0).State.Receive(S2, Messages.VoteGranted(4)).State;
 
-        Assert.True(WallClocks.MustCommandsWait(Wait(leader, 299).State));
-        Assert.False(WallClocks.MustCommandsWait(Wait(leader, 300).State));
-        Assert.False(WallClocks.MustCommandsWait(leader.Receive(S2, CreateReading(leader, 0)).State));
+        Assert.True(WallClocks.AwaitsDate(Wait(leader, 299).State));
+        Assert.False(WallClocks.AwaitsDate(Wait(leader, 300).State));
+        Assert.False(WallClocks.AwaitsDate(leader.Receive(S2, CreateReading(leader, 0)).State));
     }
 
     [Fact]

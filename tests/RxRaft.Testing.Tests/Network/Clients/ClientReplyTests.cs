@@ -205,7 +205,9 @@ public sealed class ClientReplyTests
         _ = new ScriptedNode(world, 4) { IsMute = true };
         nodes[1].Answer = _ => new() { Retry = "" };
         nodes[1].Requests.Clear();
-        new CounterClient(world, 21, [2, 4]).Remote.Changes().Record();
+        var second = new CounterClient(world, 21, [2, 4]);
+        world.Await(() => second.Node == 2, 1_100, "A new client waits for a majority of its addresses only for a second");
+        second.Remote.Changes().Record();
         world.Await(() => nodes[1].Requests.Count == 3, 1_000, "Only a reset waits for a missing node");
     });
 

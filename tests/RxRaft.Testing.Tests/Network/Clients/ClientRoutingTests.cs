@@ -146,7 +146,8 @@ public sealed class ClientRoutingTests
         last.Rejection = Cause.ClientNotServed;
         world.Await(() => feed.Error is not null && values.Error is not null, 1_400, "Subscriptions fail if no node serves clients");
         last.Rejection = null;
-        world.Await(() => client.Node == 3, 1_100, "A client reconnects within a second");
+        world.Await(() => last.Lines.Count == 1, 1_100, "A client reconnects within a second");
+        world.Await(() => client.Node == 3, 1_100, "A new client waits for a majority of its addresses only for a second");
         world.Run(2_100);
         var before = last.Lines.Count;
         world.Run(2_000, 10, () => last.Lines[^1].Socket.Dispose());

@@ -14,7 +14,7 @@ internal sealed class ScriptedNode : Host
 
     public ScriptedNode(World world, int number, ulong leader = 1) : base(world, number)
     {
-        Status = new() { Term = 1, Leader = leader, IsReady = true };
+        Status = new() { Term = 1, Leader = leader, IsReady = true, ClusterIdentity = Identity, KnownNodes = 3 };
         Line.Listen(this, line => line.OnFrame = frame => OnFrame(line, frame));
     }
 

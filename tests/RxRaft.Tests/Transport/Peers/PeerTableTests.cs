@@ -41,6 +41,25 @@ public sealed class PeerTableTests
         Assert.Equal(expected, new AddressBook(Announcing(S1, own) with { AllowPlaintext = true }).Own);
 
     [Fact]
+    public void Node_without_its_own_entry_is_answered_where_it_listens()
+    {
+        var newMember = network.Start(S1);
+
+        network.Start(S2).Transport.AddPeer(S1, GetAddress(S1));
+
+        network.RunUntilConnected(newMember, S2);
+        Assert.Equal($"{GetAddress(S2)}", newMember.Transport.PeerAddresses[S2]);
+    }
+
+    [Fact]
+    public void Node_that_listens_on_all_interfaces_needs_its_own_entry()
+    {
+        var options = CreateOptions(S1) with { Listen = new(IPAddress.Any, 7000), AllowPlaintext = true };
+
+        Assert.Contains("Peers lacks S1 itself", Assert.Throws<ArgumentException>(options.Validate).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Unknown_node_is_answered_at_the_address_that_it_offers()
     {
         await using var node = Start(S1);
@@ -106,8 +125,8 @@ public sealed class PeerTableTests
         ConnectAs(99);
         network.Run(1);
 
-        var peers = node.Transport.PeerAddresses;
-        Assert.Equal((PeerRoster.MaxTemporaryPeers, expectedOldest), (peers.Count, peers.Keys.Min(peer => peer.Value)));
+        var peers = node.Transport.PeerAddresses.Keys.Except([S1]).ToList();
+        Assert.Equal((PeerRoster.MaxTemporaryPeers, expectedOldest), (peers.Count, peers.Min(peer => peer.Value)));
     }
 
     [Fact]
@@ -119,11 +138,11 @@ public sealed class PeerTableTests
         ConnectAs(4).Dispose();
         ConnectAs(5);
         network.Run(400);
-        Assert.Equal(4, node.Transport.PeerAddresses.Count);
+        Assert.Equal([S1, S2, S3, new(4), new(5)], node.Transport.PeerAddresses.Keys.Order());
 
         network.Run(600);
 
-        Assert.Equal([S2, new(5)], node.Transport.PeerAddresses.Keys.Order());
+        Assert.Equal([S1, S2, new(5)], node.Transport.PeerAddresses.Keys.Order());
     }
 
     [Fact]
@@ -132,7 +151,7 @@ public sealed class PeerTableTests
         var node = network.Start(GetOptions(S1) with { UnresponsivePeerTimeout = Short });
         node.Transport.AddPeer(S2, GetAddress(S2));
         node.Transport.SetMembers([], removed: NodeSet.Of(S2));
-        Assert.Equal(1_000, network.RunUntil(() => node.Transport.PeerAddresses.Count == 0));
+        Assert.Equal(1_000, network.RunUntil(() => !node.Transport.PeerAddresses.ContainsKey(S2)));
 
         network.Start(S2).Transport.AddPeer(S1, GetAddress(S1));
 

@@ -52,7 +52,7 @@ public sealed class TcpTransportOptionsTests
     [InlineData("10.0.0.1", false)]
     public void Listening_without_TLS_requires_a_loopback_address_or_AllowPlaintext(string address, bool isValid)
     {
-        var options = ValidOptions with { Listen = new(IPAddress.Parse(address), 7_000) };
+        var options = ValidOptions with { Listen = new(IPAddress.Parse(address), 0) };
         if (isValid) Assert.Same(options, options.Validate());
         else Assert.Contains("without Tls it must be a loopback address", Assert.Throws<ArgumentException>(options.Validate).Message,
             StringComparison.Ordinal);

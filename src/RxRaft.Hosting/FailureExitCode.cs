@@ -1,0 +1,36 @@
+using System.Linq;
+using System.Threading;
+using System.Threading.Tasks;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
+
+namespace RxRaft.Hosting;
+
+/// <summary>Sets the exit code when the host stops, if an exception has ended a <see cref="BackgroundService"/>.</summary>
+/// <remarks>
+/// .NET 10 exits with 0 then, and a supervisor that restarts only after failures leaves the process down. Any exception counts, because
+/// ours also reach a service as those of .NET: from a lock, or from options with an invalid setting.
+/// </remarks>
+internal sealed class FailureExitCode(IServiceProvider services, IProcessEnvironment process) : IHostedService
+{
+    private BackgroundService[] watched = [];
+
+    public static void AddTo(IServiceCollection services)
+    {
+        services.TryAddSingleton<IProcessEnvironment, SystemProcess>();
+        services.AddHostedService<FailureExitCode>();
+    }
+
+    public Task StartAsync(CancellationToken cancellationToken)
+    {
+        watched = [.. services.GetServices<IHostedService>().OfType<BackgroundService>()];
+        return Task.CompletedTask;
+    }
+
+    public Task StopAsync(CancellationToken cancellationToken)
+    {
+        if (watched.Any(service => service.ExecuteTask is { IsFaulted: true })) process.SetFailureExitCode();
+        return Task.CompletedTask;
+    }
+}

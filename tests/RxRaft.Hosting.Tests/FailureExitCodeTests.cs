@@ -1,0 +1,42 @@
+using System.Threading;
+using System.Threading.Tasks;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace RxRaft.Hosting;
+
+[Collection(WholeProcessCollection.Name)]
+public sealed class FailureExitCodeTests : IDisposable
+{
+    public FailureExitCodeTests() => Environment.ExitCode = 0;
+
+    public void Dispose() => Environment.ExitCode = 0;
+
+    [Theory]
+    [InlineData(true, 1)]
+    [InlineData(false, 0)]
+    public async Task Exit_code_says_whether_a_failed_service_has_stopped_the_host(bool fails, int exitCode)
+    {
+        var work = new TaskCompletionSource();
+        var builder = Host.CreateEmptyApplicationBuilder(new());
+        builder.Services.AddHostedService(_ => new Service(work.Task)).AddRaftClient(options =>
+        {
+            options.Cluster = "shop";
+            options.Addresses.Add("localhost:1");
+        });
+        using var host = builder.Build();
+        await host.StartAsync();
+        var shutdown = host.WaitForShutdownAsync();
+
+        if (fails) work.SetException(new RaftRequestException(new RequestOutcome.Unknown()));
+        else host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+        await shutdown.WaitAsync(TestHosts.MaxWait);
+
+        Assert.Equal(exitCode, Environment.ExitCode);
+    }
+
+    private sealed class Service(Task work) : BackgroundService
+    {
+        protected override Task ExecuteAsync(CancellationToken stoppingToken) => work.WaitAsync(stoppingToken);
+    }
+}

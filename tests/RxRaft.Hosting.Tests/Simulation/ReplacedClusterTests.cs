@@ -1,0 +1,86 @@
+using System.Linq;
+using System.Reactive.Threading.Tasks;
+using System.Threading.Tasks;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using RxRaft.Testing;
+
+namespace RxRaft.Hosting.Simulation;
+
+/// <summary>A client keeps running while another cluster takes the addresses of its own.</summary>
+public sealed class ReplacedClusterTests : IDisposable
+{
+    private readonly ClientCluster test = new();
+    private readonly SimulatedClient client;
+
+    public ReplacedClusterTests()
+    {
+        client = Cluster.AddClient("w1", services =>
+        {
+            ClientCluster.AddCounter(services);
+            services.AddHealthChecks().AddRaftReadiness().AddRaftLiveness();
+        });
+        Cluster.Await(test.Propose(client, 5));
+        test.Advance(1);
+    }
+
+    private SimulatedCluster Cluster => test.Cluster;
+
+    public void Dispose() => test.Dispose();
+
+    [Fact]
+    public void Client_follows_each_restore_of_one_backup()
+    {
+        foreach (var restored in new[] { Restore(seed: 1, isCopy: false), Restore(seed: 2, isCopy: false) })
+        {
+            ReplaceCluster(restored);
+
+            Assert.Equal(6, Cluster.Await(test.Propose(client, 1)));
+            Assert.Equal(HealthStatus.Healthy, CheckHealth().Status);
+        }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Client_follows_neither_a_new_cluster_nor_a_copy_and_asks_for_its_restart(bool isCopy)
+    {
+        ReplaceCluster(isCopy ? Restore(seed: 1, isCopy) : StorageBackup.Blank);
+
+        var failure = Assert.Throws<RaftRequestException>(() => Cluster.Await(test.Propose(client, 1)));
+
+        Assert.Contains("restart this process", failure.Message, StringComparison.Ordinal);
+        Assert.Equal([HealthStatus.Unhealthy, HealthStatus.Unhealthy], CheckHealth().Entries.Values.Select(entry => entry.Status));
+        Assert.Equal(isCopy ? 5 : 0, Cluster.Await(test.Propose(test.Connect("w2"), 0)));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Subscription_fails_instead_of_waiting_for_a_cluster_that_was_replaced(bool isFeed)
+    {
+        var subscription = test.Call<Task>(client, counter => isFeed ? counter.Changes().ToTask() : counter.States.ToTask());
+
+        ReplaceCluster(StorageBackup.Blank);
+
+        Assert.Contains("restart this process", subscription.Exception?.Message, StringComparison.Ordinal);
+    }
+
+    private StorageBackup Restore(ulong seed, bool isCopy)
+    {
+        var (old, random) = (Cluster.BackUpStorage(new(1)), new SeededRandom(seed));
+        var state = NewCluster.Create(old.State.Log, old.State.CurrentTerm, new(1), DateTimeOffset.UnixEpoch, isCopy, random.NextUInt64);
+        return old with { State = state };
+    }
+
+    private void ReplaceCluster(StorageBackup first)
+    {
+        foreach (var node in Cluster.Nodes) Cluster.Crash(node);
+        Cluster.ReplaceCluster(new(1), first);
+        foreach (var node in Cluster.Nodes) Cluster.Restart(node);
+        test.Advance(10);
+    }
+
+    private HealthReport CheckHealth() =>
+        Cluster.Await(Cluster.Invoke(client, services => services.GetRequiredService<HealthCheckService>().CheckHealthAsync()));
+}
