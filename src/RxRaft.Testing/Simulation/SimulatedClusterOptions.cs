@@ -70,8 +70,8 @@ public sealed record SimulatedClusterOptions
     /// <summary>Creates the applications that start the nodes instead of <see cref="StartNode"/>. By default there are none.</summary>
     internal Func<SimulatedCluster, INodeHosts>? CreateHosts { get; init; }
 
-    /// <summary>The state machines with which the cluster begins.</summary>
-    internal IReadOnlyList<PartSupport> Parts { get; init; } = [];
+    /// <summary>What the nodes expect of a peer that has not started yet.</summary>
+    internal IReadOnlyList<PartSupport> Parts { get; init; } = NodeInfo.DefaultParts;
 
     /// <summary>Returns these options with a replicated state machine on every node.</summary>
     /// <remarks>

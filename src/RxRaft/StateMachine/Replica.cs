@@ -43,7 +43,7 @@ internal sealed class Replica(PendingRequests requests, params IEntryApplier[] a
         for (var i = 0; i < entries.RunCount && !HasStopped; i++)
         {
             var run = entries.GetRun(i);
-            stopped = ActivateFor(run.First) ?? Apply(run);
+            stopped = ActivateFor(run.First) ?? Dispatch(run);
             lastIndex += run.Count;
             if (run.First.Payload is Payload.CheckState) (statesToCheck, isTrialUrgent) = (Copy(), true);
         }
@@ -115,7 +115,7 @@ internal sealed class Replica(PendingRequests requests, params IEntryApplier[] a
 
     private StateUpgrade CaptureUpgrade(IEntryApplier machine) => machine.CaptureUpgrade() with { IsActive = active.Contains(machine) };
 
-    private Input.ApplyStopped? Apply(EntryRun run)
+    private Input.ApplyStopped? Dispatch(EntryRun run)
     {
         var part = run.First.Payload.PartNumber;
         if (part.IsNone) return ApplyToAll(run);

@@ -58,10 +58,12 @@ public sealed class StateMachineWorkerTests
         var worker = StateMachineWorker.Create(
             ListStateMachine.Instance, new LargeSnapshotStorage(), requests, states,
             ImmediateScheduler.Instance, ImmediateScheduler.Instance);
-        using var subscription = worker.Run(workItems)
-            .Subscribe(input => events.Add($"discarded: {((Input.SnapshotFailed)input).Problem}"));
+        using var subscription = worker.Run(workItems).OfType<Input.SnapshotFailed>()
+            .Subscribe(failed => events.Add($"discarded: {failed.Problem}"));
+        workItems.OnNext(new StateMachineWorkItem.Apply(toSeq(OpenSession)));
+        events.Clear();
 
-        workItems.OnNext(new StateMachineWorkItem.TakeSnapshot(LogPosition.Zero, ClusterConfiguration.Of(1)));
+        workItems.OnNext(new StateMachineWorkItem.TakeSnapshot(toSeq(OpenSession).Head.Position, ClusterConfiguration.Of(1)));
 
         Assert.Equal(
             "discarded: the state has more than 2 GB, so it cannot be read back: implement DeserializeSequence in its serializer",

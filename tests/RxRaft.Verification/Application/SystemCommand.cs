@@ -18,16 +18,13 @@ internal static class SystemCommand
     private static readonly Cli.Option<int> Threads =
         CommandOptions.CreateNumber("--threads N", "Seeds that run at once (default: one for each core).", 1, 1_024);
 
-    private static readonly Cli.Option<bool> AllowsKnown =
-        CommandOptions.CreateFlag("--allow-known", "Count the faults in KnownFault.cs, but fail only for others.");
-
     private static readonly Cli.Option<bool> StopsEarly = CommandOptions.CreateFlag("--first", "Stop at the first failure.");
     private static readonly Cli.Option<bool> Explains = CommandOptions.CreateFlag("--shrink", "Print the story of each failure.");
     private static readonly Cli.Option<bool> Traces = CommandOptions.CreateFlag("--trace", "Print all events of one seed.");
 
     public static Cli.Command Create()
     {
-        var command = new Cli.Command("system", Description) { Seeds, Threads, AllowsKnown, StopsEarly, Explains, Traces };
+        var command = new Cli.Command("system", Description) { Seeds, Threads, StopsEarly, Explains, Traces };
         command.SetAction(Run);
         return command;
     }
@@ -40,7 +37,7 @@ internal static class SystemCommand
         if (trace is not null && seeds.Count > 1)
             return CommandLine.Reject("--trace needs a single seed, such as --seeds 42", input.InvocationConfiguration.Error);
 
-        var (allowsKnown, stopsEarly) = (input.GetValue(AllowsKnown), input.GetValue(StopsEarly));
+        var stopsEarly = input.GetValue(StopsEarly);
         var explains = input.GetValue(Explains) || (seeds.Count == 1 && trace is null);
         var report = new SystemReport();
         var hasFailed = false;
@@ -52,15 +49,16 @@ internal static class SystemCommand
         void RunSeed(ulong seed)
         {
             var result = Swarm.Evaluate(seed, Shop.Configure, trace);
-            var diagnoses = Diagnosis.Make(result, KnownFault.All);
-            lock (report) report.Add(seed, result, diagnoses);
-            foreach (var diagnosis in diagnoses.Where(diagnosis => diagnosis.Known is null || !allowsKnown))
+
+            // Later failures of a judge mostly follow from its first one.
+            var failures = result.Failures.DistinctBy(failure => failure.Judge).ToList();
+            lock (report) report.Add(seed, result, failures);
+            foreach (var failure in failures)
             {
                 hasFailed = true;
-                var (run, failure, known) = diagnosis;
-                var details = explains ? run.Explain(failure)
+                var details = explains ? result.Explain(failure)
                     : $"  {failure.Detail}\n  repeat: dotnet run -c Release --project tests/RxRaft.Verification -- system --seeds {seed}";
-                output.WriteLine($"FAILED seed {seed}, {failure.Rule}: {known?.Name ?? "a new kind"}\n{details}");
+                output.WriteLine($"FAILED seed {seed}, {failure.Rule}:\n{details}");
             }
         }
     }

@@ -11,18 +11,18 @@ internal sealed class SystemReport
     private readonly Stopwatch watch = Stopwatch.StartNew();
     private readonly List<string> troubles = [];
     private readonly List<AlarmKind> alarms = [];
-    private readonly List<(string Kind, ulong Seed, bool IsNew)> failures = [];
+    private readonly List<(string Kind, ulong Seed)> failures = [];
     private TimeSpan virtualTime;
     private ulong seedCount, hash;
 
-    public void Add(ulong seed, SwarmResult result, List<Diagnosis> diagnoses)
+    public void Add(ulong seed, SwarmResult result, List<SwarmFailure> firstFailures)
     {
         seedCount++;
         virtualTime += result.Duration;
         hash += Randomness.Combine(seed, (ulong)result.EffectCount, (ulong)result.Duration.Ticks);     // a sum has no order
         troubles.AddRange(result.Troubles);
         alarms.AddRange(result.Alarms);
-        failures.AddRange(diagnoses.Select(diagnosis => (diagnosis.Kind, seed, diagnosis.Known is null)).Distinct());
+        failures.AddRange(firstFailures.Select(failure => ($"{failure.Judge}, {failure.Rule}", seed)));
     }
 
     public void Write(TextWriter output)
@@ -32,9 +32,7 @@ internal sealed class SystemReport
         WriteTable("Failures by kind", failures.GroupBy(failure => failure.Kind, failure => failure.Seed)
             .Select(seeds => ($"{seeds.Key} (first seeds: {string.Join(", ", seeds.Order().Take(3))})", seeds.Count())));
 
-        var newCount = failures.Where(failure => failure.IsNew).DistinctBy(failure => failure.Seed).Count();
         output.WriteLine($"{virtualTime.TotalHours:0.0} h of virtual time in {(int)watch.Elapsed.TotalSeconds} s, hash {hash:x16}");
-        output.WriteLine($"{newCount} seeds have a failure of a new kind");
         output.WriteLine($"{seedCount} seeds, {failures.DistinctBy(failure => failure.Seed).Count()} failed");
 
         void WriteTable(string title, IEnumerable<(string Name, int Count)> rows)

@@ -22,7 +22,7 @@ internal sealed record Detector(string Name, string Project, TimeSpan Timeout, S
         new Detector("simulation", "RxRaft.Testing.Tests", TimeSpan.FromMinutes(20)),
         new Detector("runtime", "RxRaft.Tests", TimeSpan.FromMinutes(20)),
         new Detector("network", Program, TimeSpan.FromMinutes(10), Seq1("network --first --seeds 1..120")),
-        new Detector("system", Program, TimeSpan.FromMinutes(20), Seq1("system --first --allow-known --seeds 1..300")),
+        new Detector("system", Program, TimeSpan.FromMinutes(20), Seq1("system --first --seeds 1..300")),
         new Detector("checker", Program, TimeSpan.FromMinutes(10), Seq(
             "check --terms 2 --entries 2 --crashes 1 --in-flight 2 --heal 50",
             "check --terms 2 --entries 2 --proposals 0 --in-flight 2 --idle on --pre-votes off",

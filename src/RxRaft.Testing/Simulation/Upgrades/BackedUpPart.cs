@@ -21,7 +21,7 @@ internal sealed class BackedUpPart
         var start = file.Position;
         snapshot = file.AsLazySequence().Slice(start, log.Snapshot.Size);
         number = log.Configuration.Metadata.FindPartNumber(part).Case as int?
-            ?? throw new InvalidBackupException(path, $"has no data of {ApplyReports.NamePart(part)}: use a backup of a cluster that has");
+            ?? throw new InvalidBackupException(path, $"has no data of {PartLevel.Describe(part)}: take a backup after its first use");
         CommandCount = Entries.Count(entry => entry.Payload is Payload.Command && Concerns(entry));
     }
 
@@ -52,8 +52,8 @@ internal sealed class BackedUpPart
     /// <summary>Returns the section of this state machine. If it became active later, any other one: all have the same clocks.</summary>
     private (ReadOnlySequence<byte> Section, bool IsOwn) FindSection()
     {
-        var metadata = log.Snapshot.Configuration.Metadata;
-        var sections = SnapshotSections.Split(snapshot, count: 1 + metadata.Parts.Count);
-        return metadata.FindPartNumber(part).Case is int own ? (sections[own], true) : (sections[0], false);
+        var names = log.Snapshot.Configuration.Metadata.ActiveParts.Select(active => active.Name).ToList();
+        var sections = SnapshotSections.Split(snapshot, names.Count);
+        return names.Contains(part) ? (sections[names.IndexOf(part)], true) : (sections[0], false);
     }
 }

@@ -56,7 +56,7 @@ public static class BackupUpgradeTest
         string backupPath, string part, IStateMachine<TOldState, TOldCommand, TOldResult> oldVersion,
         IStateMachine<TState, TCommand, TResult> newVersion)
     {
-        newVersion.RequireValid(featureLevelLimit: null);
+        newVersion.RequireValid();
         try
         {
             using var file = BackupFile.Open(backupPath);
