@@ -52,7 +52,7 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
         else if (!hasUncheckedAnswer) hasUncheckedAnswer = true;
     }
 
-    /// <summary>Shows the check a cluster that has replaced the client's own. No answer ever comes from there.</summary>
+    /// <summary>Calls the check for a cluster that has replaced the client's own, because no answer ever comes from there.</summary>
     public void CheckReplacement(ClientRoute route)
     {
         if (CheckClusterIdentity is not { } check || route.Replacement.Case is not ClusterIdentity replacement) return;

@@ -10,7 +10,7 @@ namespace RxRaft.Hosting;
 /// <summary>Sets the exit code when the host stops, if an exception has ended a <see cref="BackgroundService"/>.</summary>
 /// <remarks>
 /// .NET 10 exits with 0 then, and a supervisor that restarts only after failures leaves the process down. Any exception counts, because
-/// ours also reach a service as those of .NET: from a lock, or from options with an invalid setting.
+/// some failures of RxRaft have exception types of .NET: those of a lock, or of options with an invalid setting.
 /// </remarks>
 internal sealed class FailureExitCode(IServiceProvider services, IProcessEnvironment process) : IHostedService
 {

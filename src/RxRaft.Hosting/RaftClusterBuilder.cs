@@ -14,6 +14,6 @@ public class RaftClusterBuilder
     /// <summary>Returns the connections of the remote client. Null at a node.</summary>
     internal Func<IServiceProvider, Client.RequestSender>? GetSender { get; init; }
 
-    /// <summary>Return the parts of the remote client, which it names when it connects.</summary>
+    /// <summary>One function for each part of the remote client. The client names these parts when it connects.</summary>
     internal List<Func<IServiceProvider, RaftPart>> ClientParts { get; } = [];
 }

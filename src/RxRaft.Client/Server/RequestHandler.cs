@@ -31,7 +31,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         var encoder = new ChangeEncoder<TResult>(node.StateMachine.ResultSerializer, MaxFrameBytes, node.State.Settings.Limits.FeedLimit);
         feed = new(node.Feed, node.StateMachine.StateSerializer, encoder, MaxFrameBytes);
 
-        // The subscription ends with the node. All connections use that of one handler.
+        // The subscription ends with the node. It begins on demand, because the connections use only one of the handlers for it.
         StatusChanges = node.Runtime.Observers.States
             .DistinctUntilChanged(state => (
                 state.CurrentTerm, GetLeader(state), IsReady(state), DelayCauses.FindObstacle(state), state.Log.ConfigurationIndex,

@@ -108,7 +108,7 @@ public interface IStateMachine<TState, TCommand, TResult>
     /// <para>
     /// Runs on the thread that applies commands, after each batch of them, so it must be quick: take the first item of a sorted collection.
     /// To find further timers that are due, the leader also calls <see cref="Apply"/> in advance, sometimes with another time in the
-    /// context, and throws that state away.
+    /// context, and throws that state away. The trial of <see cref="UpgradeState"/> calls this method on another thread.
     /// </para>
     /// </remarks>
     Option<Timer<TCommand>> GetNextTimer(TState state) => None;
@@ -142,7 +142,7 @@ public interface IStateMachine<TState, TCommand, TResult>
     /// </para>
     /// <para>
     /// Runs on the thread that writes snapshots, while commands are applied. After an exception, a snapshot is discarded with an alarm,
-    /// and a comparison with other nodes is skipped.
+    /// and a comparison is skipped. For the check of a replay, it also runs on the thread that applies commands.
     /// </para>
     /// </remarks>
     object? GetComparedValue(TState state) => state;

@@ -25,7 +25,7 @@ public sealed record LeaseTable
     /// <summary>A check for expiry reads all leases. The pause limits that work.</summary>
     private static readonly TimeSpan CheckPausePerLease = TimeSpan.FromMicroseconds(2);
 
-    /// <summary>The default lifetime, and a limit so that one process with a long lifetime cannot keep all others waiting.</summary>
+    /// <summary>The minimum is the default lifetime. The maximum keeps one long lifetime from delaying all processes.</summary>
     private static readonly TimeSpan MinRestorePause = TimeSpan.FromSeconds(10), MaxRestorePause = TimeSpan.FromMinutes(1);
 
     /// <summary>The highest fencing token so far. It may be raised, but never lowered.</summary>
@@ -41,11 +41,11 @@ public sealed record LeaseTable
     internal TimeSpan PauseEnd { get; init; } = TimeSpan.MaxValue;
 
     /// <summary>The length of a pause that has not begun to count; otherwise zero.</summary>
-    /// <remarks>It counts from the first timer, because the old cluster may serve for as long as the restored one does not.</remarks>
+    /// <remarks>It counts from the first timer, because the old cluster may serve until the restored one begins to.</remarks>
     [JsonInclude]
     internal TimeSpan PendingPause { get; init; }
 
-    /// <summary>Of all leases so far.</summary>
+    /// <summary>The longest lifetime of all leases so far, including those that have ended.</summary>
     [JsonInclude]
     internal TimeSpan LongestLifetime { get; init; }
 

@@ -37,9 +37,9 @@ public abstract class RaftPart
 /// <typeparam name="TResult">Their results.</typeparam>
 /// <remarks>
 /// A part has its own state, sessions, idempotency keys, timers, feature level and feed. It shares the members, the port, the log, the
-/// clocks and the snapshots. In a running cluster it becomes active with its first command, and cannot be removed after that. Until then,
+/// clocks and the snapshots. In a running cluster it becomes active at its first use, and cannot be removed after that. Until then,
 /// reads see its initial state. While a member lacks it, commands are rejected with <see cref="RejectionCause.PartNotActive"/>. A node
-/// without an active part stops applying.
+/// that lacks an active part stops applying.
 /// </remarks>
 public sealed class RaftPart<TState, TCommand, TResult> : RaftPart
 {

@@ -30,7 +30,7 @@ internal interface INodeThreads : IRequestThreads
     /// <summary>Writes and verifies snapshots, and computes state digests.</summary>
     IScheduler Snapshots { get; }
 
-    /// <summary>How long a stop may wait for the node's own work. 0 in virtual time, which nobody may advance meanwhile.</summary>
+    /// <summary>How long a stop may wait for the node's own work. 0 in virtual time, which may stand still meanwhile.</summary>
     TimeSpan MaxStopDelay => TimeSpan.Zero;
 
     /// <summary>Cancels the token of the leader's work at once. Its callbacks may run later.</summary>

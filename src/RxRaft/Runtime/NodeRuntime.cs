@@ -86,7 +86,7 @@ internal sealed class NodeRuntime : IDisposable
     /// <summary>Starts the node with its state machines. Without any, it needs no monitor.</summary>
     public void Start(StateMachineWorker stateMachine, StateMachineMonitor? monitor)
     {
-        // Only a state machine and the first term use dates, so other nodes need not compare their clocks.
+        // Only a state machine and the first term use dates, so a node that needs neither does not compare clocks.
         var usesDates = monitor is not null || bootTransition.State.Settings.MinTerm > 0;
         if (usesDates && wallClock is not null) bootTransition = WallClocks.OnStart(bootTransition, wallClock.Start);
 

@@ -45,7 +45,7 @@ internal sealed class StateCopy<TState, TCommand, TResult>(
 
     public LogIndex LastApplied => state.LastApplied;
 
-    /// <summary>It must not depend on the current state: a difference could otherwise hide itself.</summary>
+    /// <remarks>It must not depend on the current state: a wrong state could have another type, and would not be compared.</remarks>
     private Type ComparedType => stateMachine.GetComparedValue(stateMachine.InitialState)?.GetType() ?? typeof(TState);
 
     public void TakeSample() => sample = verifier.SampleIfMutable(state.State);

@@ -24,7 +24,7 @@ internal sealed class StateMachineWorker(
     private readonly int maxQueuedReads = settings.Limits.MaxPendingReads;
     private int queuedReads;
 
-    /// <summary>By default a replay is not checked.</summary>
+    /// <summary>The check of the replay after a restart; by default null, for no check.</summary>
     public ReplayCheck? ReplayCheck { get; init; }
 
     /// <summary>Creates a worker for one state machine, without timers and without a feed. For tests.</summary>

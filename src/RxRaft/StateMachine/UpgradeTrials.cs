@@ -7,7 +7,7 @@ namespace RxRaft;
 /// <summary>The upgrade of one state to the highest level of its program.</summary>
 /// <param name="Part">The name of its state machine.</param>
 /// <param name="Level">That level.</param>
-/// <param name="Run">Upgrades the state and throws it away. Returns whether it had a timer. For any thread, one call at a time.</param>
+/// <param name="Run">Upgrades the state and drops the result. Returns whether that has a timer. Any thread, one call at a time.</param>
 internal sealed record StateUpgrade(string Part, int Level, Func<bool> Run)
 {
     public bool IsActive { get; init; }

@@ -15,8 +15,8 @@ namespace RxRaft.Storage;
 /// timer. So they must not block for long.
 /// </para>
 /// <para>
-/// <b>At any time, concurrently with all others:</b> <see cref="SaveSnapshot"/>, on a separate thread (in virtual time, and
-/// for a node without a state machine, on the thread of the node's step); and <see cref="OpenSnapshot"/> with the reads
+/// <b>At any time, concurrently with all others:</b> <see cref="SaveSnapshot"/>, on a separate thread (in virtual time,
+/// on the thread of the node's step); and <see cref="OpenSnapshot"/> with the reads
 /// of its streams, several at the same time.
 /// The implementation must synchronize what these share with the other operations.
 /// </para>

@@ -17,7 +17,7 @@ internal sealed record ServerStatus(NodeId Node, ulong Term, ulong Leader, bool 
     /// <summary>None while the node is blank.</summary>
     public ClusterIdentity Cluster { get; init; }
 
-    /// <summary>The number of nodes that it knows: members, former members and listed peers.</summary>
+    /// <summary>The number of nodes that the node knows: members, former members and listed peers.</summary>
     public uint KnownNodes { get; init; }
 
     public bool CanServe => IsReady && Leader != 0;

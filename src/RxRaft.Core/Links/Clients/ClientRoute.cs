@@ -48,7 +48,7 @@ internal sealed record ClientRoute(TimeSpan ProbeInterval) : IReducer<ClientRout
     /// <summary>For each address. More than one, because a load balancer may lead a probe to a dead node.</summary>
     private const int MaxRunningProbes = 2;
 
-    /// <summary>For so long a connection to a foreign node stays, and a new client waits for a majority of its addresses.</summary>
+    /// <summary>How long a connection to a foreign node stays, and a new client waits for a majority of its addresses.</summary>
     private static readonly TimeSpan ReviewDelay = TimeSpan.FromSeconds(1);
 
     public ClusterChoice Cluster { get; init; } = new();

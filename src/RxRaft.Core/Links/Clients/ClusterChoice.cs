@@ -37,7 +37,7 @@ internal sealed record ClusterChoice(ClusterIdentity Own = default, Seq<ClusterI
             || (node.Cluster.HasSameOrigin(other.Cluster) && node.CanServe && !other.CanServe);
     }
 
-    /// <summary>Returns a cluster that serves at most of the addresses instead of the own one, and that the client cannot follow.</summary>
+    /// <summary>Returns a cluster that serves at most of the addresses instead of the client's own, and cannot be followed.</summary>
     public Option<ClusterIdentity> FindReplacement(Seq<ClientLink> links) => FindMajority(links).Filter(cluster =>
         cluster != Own && IsOutOfService(links) && GetAnswers(links).Exists(node => node.Cluster == cluster && node.CanServe));
 
@@ -78,7 +78,7 @@ internal sealed record ClusterChoice(ClusterIdentity Own = default, Seq<ClusterI
 
     private bool IsSuccessor(ServerStatus node) => node.CanServe && MayFollow(node.Cluster);
 
-    /// <summary>A cluster that only holds an election keeps its clients.</summary>
+    /// <remarks>A cluster that only holds an election keeps its clients.</remarks>
     private bool IsOutOfService(Seq<ClientLink> links)
     {
         var own = GetAnswers(links).Keep(Includes);

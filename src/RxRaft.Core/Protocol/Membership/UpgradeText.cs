@@ -9,7 +9,7 @@ internal static class UpgradeText
         ? TextFormat.Invariant($"feature level {part.FeatureLevel}")
         : TextFormat.Invariant($"the part '{part.Name}' at level {part.FeatureLevel}")));
 
-    /// <summary>Returns the outcome of a command for an inactive state machine. It may be repeated if nothing must change.</summary>
+    /// <summary>Returns the outcome of a command for an inactive state machine. It is <c>Busy</c> if waiting is enough.</summary>
     public static RequestOutcome RefuseInactivePart(NodeState state, string part)
     {
         var lacking = FeatureLevels.FindMembers(state, node => node.FindPart(part) is null);

@@ -5,11 +5,11 @@ namespace RxRaft.Protocol;
 /// <summary>Activates new state machines when they are first used, and raises levels after a trial on the real data.</summary>
 /// <remarks>
 /// A level is never lowered, and an <c>UpgradeState</c> that throws at a committed entry would stop all nodes. So first each member tries
-/// it in the background, which tests its program. Then the leader lets commands wait and tries it once more, which tests the final states.
+/// it in the background, which tests its program. Then the leader makes commands wait and tries it once more, which tests the final states.
 /// </remarks>
 internal static class Upgrades
 {
-    /// <summary>Makes the next step towards higher levels, if there is one.</summary>
+    /// <summary>Takes the next step towards higher levels, if there is one.</summary>
     /// <param name="state">Any node; a leader has just started a round.</param>
     public static Transition OnHeartbeat(NodeState state)
     {

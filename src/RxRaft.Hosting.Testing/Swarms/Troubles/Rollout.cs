@@ -3,7 +3,7 @@ namespace RxRaft.Testing;
 /// <summary>The procedures of operations/upgrading.md. The application has two releases: the first and the next.</summary>
 internal sealed class Rollout(SwarmRun run)
 {
-    /// <summary>The limit that holds whatever is active.</summary>
+    /// <summary>The limit that holds back every upgrade, whatever level is active.</summary>
     private const int Limit = 1;
 
     /// <summary>For how long the operator watches a release before the next step.</summary>

@@ -7,7 +7,7 @@ namespace RxRaft.Testing;
 internal sealed class BackupReplay<TOldState, TOldCommand, TOldResult, TState, TCommand, TResult>(
     BackedUpPart backup, IStateMachine<TOldState, TOldCommand, TOldResult> oldVersion, IStateMachine<TState, TCommand, TResult> newVersion)
 {
-    /// <summary>About the sum of the sizes of the compared states. To compare a large state after each command would take hours.</summary>
+    /// <summary>The approximate total size of the compared states. Comparing a large state after each command would take hours.</summary>
     private const long ComparedBytes = 8 << 20;
 
     /// <summary>Limits the memory for the states that wait for a comparison.</summary>

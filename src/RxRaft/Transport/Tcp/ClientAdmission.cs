@@ -30,7 +30,7 @@ internal sealed class ClientAdmission(TransportContext context)
     /// <summary>Whether a host will set the <see cref="Handler"/>. Then no start takes too long.</summary>
     public bool IsHandlerPromised { get; set; }
 
-    /// <summary>Returns how the requests of a client are rejected at the moment because of its version; null if they are served.</summary>
+    /// <summary>Returns how a part now rejects a client's requests because of the client's version; null if it serves them.</summary>
     public Func<string, ClientVersion, RequestOutcome.Rejected?> FindRejection { get; set; } = (_, _) => null;
 
     /// <summary>The number of clients that are connected.</summary>
