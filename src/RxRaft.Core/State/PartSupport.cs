@@ -9,9 +9,6 @@ public sealed record PartSupport(string Name, int MinFeatureLevel, int MaxFeatur
 {
     /// <summary>Whether the node has tried to use the part since its start, and found it inactive. The leader then activates it.</summary>
     public bool IsRequested { get; init; }
-
-    internal static PartSupport Of<TState, TCommand, TResult>(string name, IStateMachine<TState, TCommand, TResult> stateMachine) =>
-        new(name, stateMachine.MinFeatureLevel, stateMachine.MaxFeatureLevel);
 }
 
 /// <summary>The result of a node's latest trial: it calls <c>UpgradeState</c> for its states, and throws the new states away.</summary>

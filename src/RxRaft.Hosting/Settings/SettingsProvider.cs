@@ -89,7 +89,8 @@ internal sealed class SettingsProvider(string[] sections) : ConfigurationProvide
         SettingsState state, IEnumerable<string> readSections, Func<object> create)
     {
         var (read, invalid) = (readSections.ToHashSet(SettingsKeys.Comparer), state.Values);
-        var earlier = state.WalkBack().Where(step => read.Any(step.Change.Touches)).Select(step => step.Before);
+        var earlier = state.WalkBack().TakeWhile(step => step.Change.Number > state.CopyRevision)
+            .Where(step => read.Any(step.Change.Touches)).Select(step => step.Before);
         foreach (var values in state.Values.IsEmpty ? earlier : earlier.Append(SettingsState.Empty.Values))
         {
             var binding = Bind(values, create);

@@ -52,7 +52,7 @@ internal sealed class SettingsStateMachine : JsonStateMachine<SettingsState, Set
         if (!isCopy) return state;
 
         var (emptied, _) = Commit(state, state.Values.Clear(), author: "restore as a copy", state.Revision, context);
-        return emptied;
+        return emptied with { CopyRevision = emptied.Revision };
     }
 
     private static (SettingsState, SettingsResult) Change(SettingsState state, SettingsCommand.Change change, ApplyContext context)

@@ -71,7 +71,7 @@ public sealed record SimulatedClusterOptions
     internal Func<SimulatedCluster, INodeHosts>? CreateHosts { get; init; }
 
     /// <summary>What the nodes expect of a peer that has not started yet.</summary>
-    internal IReadOnlyList<PartSupport> Parts { get; init; } = NodeInfo.DefaultParts;
+    internal IReadOnlyList<PartSupport> Parts { get; init; } = [];
 
     /// <summary>Returns these options with a replicated state machine on every node.</summary>
     /// <remarks>
@@ -79,7 +79,11 @@ public sealed record SimulatedClusterOptions
     /// <see cref="StateMachineCluster{TState, TCommand, TResult}"/>.
     /// </remarks>
     public SimulatedClusterOptions WithStateMachine<TState, TCommand, TResult>(IStateMachine<TState, TCommand, TResult> stateMachine) =>
-        this with { StartNode = options => RaftNode.Run(options, stateMachine), Parts = [PartSupport.Of(PartLevel.Main, stateMachine)] };
+        this with
+        {
+            StartNode = options => RaftNode.Run(options, stateMachine),
+            Parts = [new RaftPart<TState, TCommand, TResult>(stateMachine).Support],
+        };
 
     /// <summary>Creates the options of a cluster with the voters S1 to Sn.</summary>
     /// <param name="nodes">The number of voters.</param>

@@ -65,7 +65,7 @@ public sealed class RaftPart<TState, TCommand, TResult> : RaftPart
     /// <remarks>The second argument is the current date at that node, so that a table can show ages.</remarks>
     public Func<TState, DateTimeOffset, IEnumerable<PartTable>> Describe { get; init; } = (_, _) => [];
 
-    internal override PartSupport Support => PartSupport.Of(Name, StateMachine);
+    internal override PartSupport Support => new(Name, StateMachine.MinFeatureLevel, StateMachine.MaxFeatureLevel);
 
     internal override T Accept<T>(IPartVisitor<T> visitor) => visitor.Visit(this);
 }

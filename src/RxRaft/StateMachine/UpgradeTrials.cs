@@ -23,7 +23,7 @@ internal sealed record StateUpgrade(string Part, int Level, Func<bool> Run)
 internal sealed class UpgradeTrials(IScheduler background, IScheduler timers, Func<MonotonicTime> now, Action<Input> report) : IDisposable
 {
     /// <summary>A level may be held for days. Meanwhile, the trials take at most 5 % of one core.</summary>
-    private const int PausePerDuration = 19;
+    private const int PauseFactor = 19;
 
     private static readonly TimeSpan MinPause = TimeSpan.FromSeconds(2), MinTimeout = TimeSpan.FromMinutes(1);
 
@@ -68,7 +68,7 @@ internal sealed class UpgradeTrials(IScheduler background, IScheduler timers, Fu
             (waiting, isRunning, isUrgent) = (null, true, false);
             var start = now();
             var timeout = Durations.Max(MinTimeout, 4 * lastDuration);
-            var problem = TextFormat.Invariant($"UpgradeState has not returned for {timeout.TotalSeconds:0} s");
+            var problem = TextFormat.Invariant($"{string.Join(" or ", upgrades)} has not returned for {timeout.TotalSeconds:0} s");
             var timedOut = new Input.UpgradeTried(index, lastDuration, problem);
             timer.Disposable = timers.Schedule(timeout, () => report(timedOut));
             background.Schedule(() => Run(index, upgrades, start));
@@ -84,7 +84,7 @@ internal sealed class UpgradeTrials(IScheduler background, IScheduler timers, Fu
         lock (gate)
         {
             (isRunning, lastDuration) = (false, duration);
-            pauseEnd = now() + Durations.Max(MinPause, PausePerDuration * duration);
+            pauseEnd = now() + Durations.Max(MinPause, PauseFactor * duration);
             ScheduleNext();
         }
     }

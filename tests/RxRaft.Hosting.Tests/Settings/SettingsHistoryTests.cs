@@ -137,6 +137,19 @@ public sealed class SettingsHistoryTests
         Assert.Equal("production", state.Values["database"]);
     }
 
+    [Fact]
+    public void Invalid_options_of_a_copy_do_not_fall_back_to_the_settings_of_the_original()
+    {
+        var provider = new SettingsProvider(sections: []);
+        Set("Database", "production");
+        state = SettingsStateMachine.Instance.ApplyRestore(state, isCopy: true, default);
+        Set("Other", "value");
+
+        Assert.Null(provider.BindLastValid(state, ["Database"], Create));
+
+        object Create() => provider.TryGet("Database", out var name) ? name! : throw new InvalidOperationException("It is required");
+    }
+
     private void Set(string key, string value) => Apply(new SettingsChange().Set(key, value).Command);
 
     private SettingsResult Undo(long revision) => Apply(new SettingsCommand.Undo(revision, "ada"));

@@ -48,7 +48,7 @@ public sealed class UpgradeTrialsTests : IDisposable
         Enqueue(2, skipsPause: true);
         Advance(seconds: 600);
 
-        Assert.Equal("UpgradeState has not returned for 60 s", (string)Assert.Single(results).Problem);
+        Assert.Equal("UpgradeState of the part 'notes' to level 2 has not returned for 60 s", (string)Assert.Single(results).Problem);
     }
 
     private void Enqueue(ulong index, bool skipsPause = false) => trials.Enqueue(new(index), [new("notes", 2, () => false)], skipsPause);

@@ -82,6 +82,7 @@ internal sealed record ClusterChoice(ClusterIdentity Own = default, Seq<ClusterI
     private bool IsOutOfService(Seq<ClientLink> links)
     {
         var own = GetAnswers(links).Keep(Includes);
-        return !own.Exists(node => node.CanServe || (node.IsReady && 2 * own.Count > node.Members.Count));
+        var count = NodeSet.From(own.Map(node => node.Node)).Count;     // two addresses may lead to one node
+        return !own.Exists(node => node.CanServe || (node.IsReady && 2 * count > node.Members.Count));
     }
 }

@@ -48,11 +48,11 @@ internal static class FeatureLevels
 
     /// <summary>Returns the state machines that are new in a target, or have a higher level there.</summary>
     public static Seq<PartLevel> GetChanges(NodeState state, ClusterMetadata target) =>
-        target.ActiveParts.Keep(part => part.FeatureLevel > state.Configuration.Metadata.GetFeatureLevel(part.Name));
+        target.ActiveParts.Filter(part => part.FeatureLevel > state.Configuration.Metadata.GetFeatureLevel(part.Name)).Strict();
 
     /// <summary>Returns the members with a limit that any state machine has reached. Then nothing changes without an operator.</summary>
     /// <remarks>A release is rolled back as a whole, so one new level or part would be enough to prevent that.</remarks>
-    public static Set<Ascending<NodeId>, NodeId> FindHolders(NodeState state)
+    public static Set<Ascending<NodeId>, NodeId> FindLimitingMembers(NodeState state)
     {
         var highest = state.Configuration.Metadata.ActiveParts.Fold(1, (level, part) => Math.Max(level, part.FeatureLevel));
         return FindMembers(state, node => node.FeatureLevelLimit <= highest);
@@ -72,7 +72,7 @@ internal static class FeatureLevels
     public static Seq<NodeInfo> GetKnownMembers(NodeState state) =>
         toSeq(state.Configuration.Members).Choose(member => state.FindInfo(member)).Strict();
 
-    private static bool IsHeld(NodeState state) => !FindHolders(state).IsEmpty;
+    private static bool IsHeld(NodeState state) => !FindLimitingMembers(state).IsEmpty;
 
     private static bool IsActive(NodeState state, string part) => state.Configuration.Metadata.GetFeatureLevel(part) > 0;
 

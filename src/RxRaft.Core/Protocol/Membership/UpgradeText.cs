@@ -14,14 +14,14 @@ internal static class UpgradeText
     {
         var lacking = FeatureLevels.FindMembers(state, node => node.FindPart(part) is null);
         var obstacle = lacking.IsEmpty
-            ? FindObstacle(state, FeatureLevels.FindHolders(state))
+            ? FindObstacle(state, FeatureLevels.FindLimitingMembers(state))
             : $"not active, because it is missing at {TextFormat.Nodes(lacking)}: add it to every node";
         return obstacle.Case is string problem
             ? new RequestOutcome.Rejected(RejectionCause.PartNotActive, $"{PartLevel.Describe(part)} is {problem}")
             : new RequestOutcome.Busy(DescribeInactivePart(part));
     }
 
-    public static string DescribeInactivePart(string part) => $"{PartLevel.Describe(part)} is not active until all members run with it";
+    public static string DescribeInactivePart(string part) => $"{PartLevel.Describe(part)} is being activated";
 
     public static string DescribeInactiveLevel(NodeState state, int level, string part)
     {
@@ -31,8 +31,9 @@ internal static class UpgradeText
             return TextFormat.Invariant(
                 $"{tooOld.Count} of {members.Count} nodes cannot apply level {level} yet: upgrade {TextFormat.Nodes(tooOld)}");
 
-        var holders = FeatureLevels.FindHolders(state).Union(FeatureLevels.FindMembers(state, node => node.FeatureLevelLimit < level));
-        var problem = FindObstacle(state, holders).IfNone($"not active yet: it will be {Condition}");
+        var limiting = FeatureLevels.FindLimitingMembers(state)
+            .Union(FeatureLevels.FindMembers(state, node => node.FeatureLevelLimit < level));
+        var problem = FindObstacle(state, limiting).IfNone($"not active yet: it will be {Condition}");
         return TextFormat.Invariant($"feature level {level} is {problem}");
     }
 
@@ -40,24 +41,24 @@ internal static class UpgradeText
     public static Option<string> DescribeProgress(NodeState state)
     {
         if (!FeatureLevels.FindFailedTrials(state).IsEmpty) return $"Upgrade failed: {DescribeUnfinished(state)}";
-        if (FindOldPrograms(state).Case is string problem) return $"Upgrade in progress: {problem}";
+        if (DescribeOldPrograms(state).Case is string problem) return $"Upgrade in progress: {problem}";
 
-        var holders = FeatureLevels.FindHolders(state);
-        var target = holders.IsEmpty ? FeatureLevels.GetAllowed(state) : FeatureLevels.GetSupported(state);
+        var limiting = FeatureLevels.FindLimitingMembers(state);
+        var target = limiting.IsEmpty ? FeatureLevels.GetAllowed(state) : FeatureLevels.GetSupported(state);
         if (target == state.Configuration.Metadata) return None;
 
         var changes = FeatureLevels.GetChanges(state, target);
         var levels = changes.IsEmpty ? TextFormat.Invariant($"library level {target.LibraryLevel}") : DescribeLevels(changes);
-        return holders.IsEmpty
+        return limiting.IsEmpty
             ? $"Upgrade in progress: {levels} will be active {Condition}"
-            : $"Upgrade held by the FeatureLevelLimit of {TextFormat.Nodes(holders)}: {levels}. "
+            : $"Upgrade held by the FeatureLevelLimit of {TextFormat.Nodes(limiting)}: {levels}. "
                 + "When you no longer need a rollback, run 'rxraft finish-upgrade'";
     }
 
     /// <summary>Names the members that lack a state machine or a level that another member has.</summary>
-    public static Option<string> FindOldPrograms(NodeState state) => FeatureLevels.GetKnownMembers(state)
+    public static Option<string> DescribeOldPrograms(NodeState state) => FeatureLevels.GetKnownMembers(state)
         .Bind(node => toSeq(node.Parts))
-        .Choose(part => FindOldPrograms(state, part))
+        .Choose(part => DescribeOldPrograms(state, part))
         .HeadOrNone();
 
     /// <summary>Says why the levels have not risen although all members support them.</summary>
@@ -72,7 +73,7 @@ internal static class UpgradeText
     public static string DescribeFailure(string problem) =>
         $"The cluster stays at its feature levels, and serves as before. Correct the data or the program, or roll back. {problem}";
 
-    private static Option<string> FindOldPrograms(NodeState state, PartSupport part)
+    private static Option<string> DescribeOldPrograms(NodeState state, PartSupport part)
     {
         var tooOld = FeatureLevels.FindMembers(state, node => node.GetMaxFeatureLevel(part.Name) < part.MaxFeatureLevel);
         if (tooOld.IsEmpty) return None;
@@ -81,11 +82,11 @@ internal static class UpgradeText
             + $"{TextFormat.Nodes(tooOld)}: deploy the same release to all members";
     }
 
-    private static Option<string> FindObstacle(NodeState state, Set<Ascending<NodeId>, NodeId> holders)
+    private static Option<string> FindObstacle(NodeState state, Set<Ascending<NodeId>, NodeId> limiting)
     {
         var failed = FeatureLevels.FindFailedTrials(state);
         if (!failed.IsEmpty) return $"not active, because UpgradeState fails at {TextFormat.Nodes(failed)}";
-        if (!holders.IsEmpty) return $"held back by the FeatureLevelLimit of {TextFormat.Nodes(holders)}, until 'rxraft finish-upgrade'";
+        if (!limiting.IsEmpty) return $"held back by the FeatureLevelLimit of {TextFormat.Nodes(limiting)}, until 'rxraft finish-upgrade'";
         return None;
     }
 }

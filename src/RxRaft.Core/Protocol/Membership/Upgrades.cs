@@ -45,7 +45,7 @@ internal static class Upgrades
     {
         if (state.Role is not Leader leader) return state.Answer(request, new RequestOutcome.NotLeader(state.LeaderId));
         if (leader.Requests.Upgrade is not null) return state.Reject(request, RejectionCause.ChangeInProgress, "an upgrade is in progress");
-        if (UpgradeText.FindOldPrograms(state).Case is string problem)
+        if (UpgradeText.DescribeOldPrograms(state).Case is string problem)
             return state.Reject(request, RejectionCause.UnsupportedFeatureLevel, problem);
 
         return StateChecks.StartCheck(Update(state, requests => requests with { Upgrade = new(request, GetTrialDeadline(state)) }));
@@ -66,7 +66,7 @@ internal static class Upgrades
         var target = GetTarget(state, leader);
         if (leader.Requests.Upgrade is { } upgrade && (target == current || state.Now >= upgrade.Deadline))
             return EndRequest(state, upgrade, isFinished: target == current);
-        if (target == current || !IsTried(state, target)) return WithCheck(state, null).ToTransition();
+        if (target == current || !HaveAllPassed(state, target)) return WithCheck(state, null).ToTransition();
 
         var check = leader.Requests.LevelCheck;
         if (check is null || state.Now > check.Deadline)
@@ -82,10 +82,10 @@ internal static class Upgrades
     private static ClusterMetadata GetTarget(NodeState state, Leader leader) =>
         leader.Requests.Upgrade is null ? FeatureLevels.GetAllowed(state) : FeatureLevels.GetSupported(state);
 
-    /// <remarks>The library level changes no state, so it needs no trial.</remarks>
-    private static bool IsTried(NodeState state, ClusterMetadata target) =>
-        FeatureLevels.GetChanges(state, target).IsEmpty
-        || FeatureLevels.FindMembers(state, node => node.UpgradeTrial != TrialResult.Passed).IsEmpty;
+    /// <remarks>The library level changes no state, so it waits for no trial. But it must not prevent a rollback after one.</remarks>
+    private static bool HaveAllPassed(NodeState state, ClusterMetadata target) => FeatureLevels.GetChanges(state, target).IsEmpty
+        ? FeatureLevels.FindFailedTrials(state).IsEmpty
+        : FeatureLevels.FindMembers(state, node => node.UpgradeTrial != TrialResult.Passed).IsEmpty;
 
     /// <remarks>A member that is down, or cannot apply the log, may be the sign of a bad release.</remarks>
     private static bool AreAllReady(NodeState state, Leader leader, LevelCheck check)
@@ -111,7 +111,7 @@ internal static class Upgrades
 
         // A member may have restarted with another program meanwhile.
         var target = GetTarget(state, leader);
-        var mayRaise = Membership.IsIdle(state, leader) && target != state.Configuration.Metadata && IsTried(state, target);
+        var mayRaise = Membership.IsIdle(state, leader) && target != state.Configuration.Metadata && HaveAllPassed(state, target);
         var ended = Update(state, requests => requests with { FinalTrial = null });
         return mayRaise ? Append(ended, target) : ended.ToTransition();
     }
@@ -136,7 +136,7 @@ internal static class Upgrades
     private static Transition EndRequest(NodeState state, PendingUpgrade upgrade, bool isFinished)
     {
         var ended = Update(state, requests => requests with { Upgrade = null });
-        var problem = isFinished ? UpgradeText.FindOldPrograms(state) : UpgradeText.DescribeUnfinished(state);
+        var problem = isFinished ? UpgradeText.DescribeOldPrograms(state) : UpgradeText.DescribeUnfinished(state);
         return problem.Case is string reason
             ? ended.Reject(upgrade.Request, RejectionCause.UnsupportedFeatureLevel, reason)
             : ended.Answer(upgrade.Request, new RequestOutcome.Done());

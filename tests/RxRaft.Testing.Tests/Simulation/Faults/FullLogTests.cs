@@ -18,7 +18,7 @@ public sealed class FullLogTests : IDisposable
 
     public FullLogTests()
     {
-        var options = SimulatedClusterOptions.Create(3, seed: 1) with
+        var options = SimulatedClusterOptions.Create(3, seed: 1).WithStateMachine(new Counter()) with
         {
             NewMembers = [S4],
             ChecksDeterminism = false,

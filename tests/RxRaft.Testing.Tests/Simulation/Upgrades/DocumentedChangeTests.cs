@@ -63,7 +63,7 @@ public sealed class DocumentedChangeTests
         rollout.WaitForComparison();
     }
 
-    /// <summary>A cluster of three, and what its clients know. Any alarm fails the test.</summary>
+    /// <summary>A cluster of three, and what its clients know. Any alarm that the page does not announce fails the test.</summary>
     private sealed class Rollout : IDisposable
     {
         private static readonly NodeId[] Voters = [S1, S2, S3];
@@ -77,6 +77,7 @@ public sealed class DocumentedChangeTests
         private ulong lastNode = 3;
         private int commandCount;
         private long count;
+        private bool hasRunLastRelease;
 
         public Rollout(DocumentedChange change, SnapshotPolicy snapshots)
         {
@@ -89,15 +90,18 @@ public sealed class DocumentedChangeTests
             cluster = new(options, new HistoricalScheduler());
             cluster.Events.OfType<SimulationEvent.Stepped>().SelectMany(step => step.Transition.Reasons).OfType<Reason.AlarmRaised>()
                 .Where(raised => raised.Alarm.Kind != AlarmKind.IdentityRejected)      // of a member that was removed
+                .Where(raised => raised.Alarm.Kind != AlarmKind.StateDiverged || !MayDiffer)
                 .Subscribe(raised => alarms.Add(raised.Alarm.Message));
             foreach (var node in Voters) Start(node, change.Releases[0]);
         }
+
+        private bool MayDiffer => change.DropsMember && hasRunLastRelease && releases[S1] != change.Releases[^1];
 
         /// <summary>Restarts a node, and then checks its state and its stored results.</summary>
         public void Deploy(NodeId node, IRelease release)
         {
             // A node that will replay its log gets the time to store the digest with which it checks that replay.
-            if (cluster.Options.Settings.Snapshots == SnapshotPolicy.Default) cluster.RunFor(TimeSpan.FromSeconds(1.1));
+            cluster.RunFor(TimeSpan.FromSeconds(1.1));
             Start(node, release);
             Check(node);
         }
@@ -146,6 +150,7 @@ public sealed class DocumentedChangeTests
         private void Start(NodeId node, IRelease release)
         {
             releases[node] = release;
+            hasRunLastRelease |= release == change.Releases[^1];
             cluster.Redeploy(node, () => release.InstallOn(cluster, node));
         }
 

@@ -15,6 +15,9 @@ internal sealed record DocumentedChange(string Name, string Quote, params IRelea
 
     /// <summary>Whether the operator takes a snapshot at every node before the last release.</summary>
     public bool NeedsManualSnapshots { get; init; }
+
+    /// <summary>Whether the last release drops data on purpose. A node that is rolled back then differs until its next upgrade.</summary>
+    public bool DropsMember { get; init; }
 }
 
 /// <summary>The changes of the section "A new version". Most releases use one type for their state and their results.</summary>
@@ -85,11 +88,11 @@ internal static class DocumentedChanges
         new("ignored member", "keep the member with `[JsonIgnore]`",
             Counting(new Noted(0, "note"), (count, _) => new(count, "note")),
             Counting(new Omitting(0, "note"), (count, _) => new(count, "note"), Both),
-            Counting(new Ignoring(0), (count, _) => new(count), Only2)) { LosesResults = true },
+            Counting(new Ignoring(0), (count, _) => new(count), Only2)) { LosesResults = true, DropsMember = true },
         new("skipped member", "JsonUnmappedMemberHandling.Skip",
             Counting(new Noted(0, "note"), (count, _) => new(count, "note")),
             Counting(new Omitting(0, "note"), (count, _) => new(count, "note"), Both),
-            Counting(new Skipping(0), (count, _) => new(count), Only2)) { LosesResults = true },
+            Counting(new Skipping(0), (count, _) => new(count), Only2)) { LosesResults = true, DropsMember = true },
         new("new Option", "`Option.None` is not written as null",
             Counting(new Total(0), (count, _) => new(count)),
             Counting(new WithOption(0), (count, level) => new(count, level >= 2 ? Some("note") : None), Both)),
