@@ -25,6 +25,13 @@ internal sealed class FailureExitCode(IServiceProvider services, IProcessEnviron
     public Task StartAsync(CancellationToken cancellationToken)
     {
         watched = [.. services.GetServices<IHostedService>().OfType<BackgroundService>()];
+
+        // A cancellation is a failure only before the shutdown. The token of a lost lock can cause one.
+        var stopping = services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? CancellationToken.None;
+        stopping.Register(() =>
+        {
+            if (watched.Any(service => IsCancelledByOtherToken(service.ExecuteTask, stopping))) process.SetFailureExitCode();
+        });
         return Task.CompletedTask;
     }
 
@@ -33,4 +40,7 @@ internal sealed class FailureExitCode(IServiceProvider services, IProcessEnviron
         if (watched.Any(service => service.ExecuteTask is { IsFaulted: true })) process.SetFailureExitCode();
         return Task.CompletedTask;
     }
+
+    private static bool IsCancelledByOtherToken(Task? work, CancellationToken token) =>
+        work is { IsCanceled: true } && new TaskCanceledException(work).CancellationToken != token;
 }

@@ -13,9 +13,10 @@ public sealed class FailureExitCodeTests : IDisposable
     public void Dispose() => Environment.ExitCode = 0;
 
     [Theory]
-    [InlineData(true, 1)]
-    [InlineData(false, 0)]
-    public async Task Exit_code_says_whether_a_failed_service_has_stopped_the_host(bool fails, int exitCode)
+    [InlineData("exception", 1)]
+    [InlineData("lost lock", 1)]
+    [InlineData("shutdown", 0)]
+    public async Task Exit_code_says_whether_a_failed_service_has_stopped_the_host(string cause, int exitCode)
     {
         var work = new TaskCompletionSource();
         var builder = Host.CreateEmptyApplicationBuilder(new());
@@ -28,7 +29,8 @@ public sealed class FailureExitCodeTests : IDisposable
         await host.StartAsync();
         var shutdown = host.WaitForShutdownAsync();
 
-        if (fails) work.SetException(new RaftRequestException(new RequestOutcome.Unknown()));
+        if (cause == "exception") work.SetException(new RaftRequestException(new RequestOutcome.Unknown()));
+        else if (cause == "lost lock") work.SetCanceled(new CancellationToken(canceled: true));
         else host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
         await shutdown.WaitAsync(TestHosts.MaxWait);
 

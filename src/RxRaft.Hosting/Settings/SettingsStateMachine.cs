@@ -117,8 +117,10 @@ internal sealed class SettingsStateMachine : JsonStateMachine<SettingsState, Set
             return (state, new(SettingsOutcome.Outdated));
 
         var rejected = state.Rejections.ConvertAll(rejection => SettingsKeys.GetTopSection(rejection.Key));
-        var changed = new SettingsState(change.Number, values)
+        var changed = state with
         {
+            Revision = change.Number,
+            Values = values,
             History = Shorten(state.History, room: MaxHistoryLength - Measure(change), rejected).Add(change),
             Rejections = state.Rejections.RemoveAll(rejection => sections.Contains(SettingsKeys.GetTopSection(rejection.Key))),
         };

@@ -31,7 +31,7 @@ internal static class ApplyReports
         index.Previous,
         $"the log up to {index} now gives {PartLevel.Describe(part)} another state than before the restart. "
             + "Apply, InitialState or a serializer has changed without a feature level, or is not deterministic. "
-            + "Restart the node with the release that it ran before. "
+            + "Restart the node with the release that it ran before. If that release was the faulty one, replace the node instead. "
             + $"To accept the other state instead, start it once with {nameof(ProtocolSettings.ChecksReplay)}=false");
 
     private static string GetAdvice(Exception failure) =>

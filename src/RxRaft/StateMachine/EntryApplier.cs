@@ -54,7 +54,9 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
         {
             // An upgrade that changes objects in place must not damage the real state.
             var copy = machine.AllowsMutableTypes ? machine.StateSerializer.Deserialize(machine.StateSerializer.ToBytes(state)) : state;
-            return machine.GetNextTimer(machine.Upgrade(copy, level, machine.MaxFeatureLevel)).IsSome;
+            var upgraded = machine.Upgrade(copy, level, machine.MaxFeatureLevel);
+            machine.StateSerializer.Serialize(upgraded, new DiscardingWriter());
+            return machine.GetNextTimer(upgraded).IsSome;
         });
     }
 

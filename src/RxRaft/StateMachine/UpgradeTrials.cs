@@ -99,7 +99,7 @@ internal sealed class UpgradeTrials(IScheduler background, IScheduler timers, Fu
         }
         catch (Exception failure)
         {
-            return $"{upgrade} fails: {ApplyReports.Describe(failure)}";
+            return $"{upgrade} throws, or its result cannot be used: {ApplyReports.Describe(failure)}";
         }
     }
 }

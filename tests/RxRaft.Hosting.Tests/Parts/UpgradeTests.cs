@@ -39,9 +39,19 @@ public sealed class UpgradeTests : IDisposable
         test.Deploy(Release(level: 2), S1);
 
         var alarm = Assert.Single(test.Cluster[S1].Status.Alarms);
-        Assert.Matches("UpgradeState of the part 'names' to level 2 fails: ArgumentException.*acme", alarm.Message);
+        Assert.Matches("UpgradeState of the part 'names' to level 2 throws.*ArgumentException.*acme", alarm.Message);
         Assert.Equal(["UpgradeFailed"], Status.Members[0].Node!.Alarms);
         Assert.DoesNotContain("acme", Status.Members[0].Node!.Problem, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Migration_to_a_state_that_no_snapshot_could_hold_fails_its_trial()
+    {
+        using var numbers = new PartCluster(services => services.AddRaft(_ => { }, new Reciprocal(level: 1)));
+
+        numbers.Deploy(services => services.AddRaft(_ => { }, new Reciprocal(level: 2)), S1, S2, S3);
+
+        Assert.Equal(AlarmKind.UpgradeFailed, Assert.Single(numbers.Cluster[S1].Status.Alarms).Kind);
     }
 
     [Fact]
@@ -132,6 +142,18 @@ public sealed class UpgradeTests : IDisposable
 
     private void AssertCannotFinish(string reason) =>
         Assert.Contains(reason, Assert.Throws<RaftOperationException>(Finish).Message, StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>JSON has no infinity.</summary>
+    private sealed class Reciprocal(int level) : JsonStateMachine<double, int, int>
+    {
+        public override double InitialState => 0;
+
+        public override int MaxFeatureLevel => level;
+
+        public override double UpgradeState(double state, int featureLevel) => 1 / state;
+
+        public override (double State, int Result) Apply(double state, int command, ApplyContext context) => (command, 0);
+    }
 
     private sealed class Names(int level) : JsonStateMachine<string, string, int>
     {

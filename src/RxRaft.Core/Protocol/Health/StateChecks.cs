@@ -60,6 +60,7 @@ internal static class StateChecks
             : updated.RaiseAlarm(
                 AlarmKind.StateDiverged,
                 $"The state of {state.Self} differs from that of {TextFormat.Nodes(different)} after the same commands: "
-                + "make Apply deterministic and the state serializer complete, then replace the nodes with the wrong state");
+                + "roll back a change of Apply that has no feature level, or make Apply deterministic and the state serializer complete; "
+                + "then replace the nodes with the wrong state");
     }
 }

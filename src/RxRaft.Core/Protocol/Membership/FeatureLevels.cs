@@ -37,11 +37,17 @@ internal static class FeatureLevels
         ? state.Configuration.Metadata
         : Raise(state, RaiseLibraryLevel(state), GetLimit(state), part => IsActive(state, part));
 
-    /// <summary>Returns the metadata with the new state machines that any member needs and every member has.</summary>
+    /// <summary>Returns the metadata with the new state machines that any member needs, if the oldest programs allow them.</summary>
     public static ClusterMetadata GetRequested(NodeState state)
     {
         var metadata = state.Configuration.Metadata;
-        return IsHeld(state) ? metadata : Raise(state, metadata, GetLimit(state), part => !IsActive(state, part) && IsRequested(part));
+        var requested = Raise(state, metadata, GetLimit(state), part => !IsActive(state, part) && IsRequested(part));
+        if (requested == metadata) return metadata;
+
+        var oldest = FindOldestMembers(state);
+        var isRefused = FindLimitingMembers(state).Exists(oldest.Contains) || FindFailedTrials(state).Exists(oldest.Contains);
+        var isTried = FindMembers(state, node => node.UpgradeTrial == TrialResult.Passed).Exists(oldest.Contains);
+        return isTried && !isRefused ? requested : metadata;
 
         bool IsRequested(string part) => !FindMembers(state, node => node.FindPart(part) is { IsRequested: true }).IsEmpty;
     }
@@ -56,6 +62,16 @@ internal static class FeatureLevels
     {
         var highest = state.Configuration.Metadata.ActiveParts.Fold(1, (level, part) => Math.Max(level, part.FeatureLevel));
         return FindMembers(state, node => node.FeatureLevelLimit <= highest);
+    }
+
+    /// <summary>Returns the members whose programs support the least.</summary>
+    /// <remarks>A part that they have is not new in the release of a canary, so that canary has no reason to hold it back.</remarks>
+    public static Set<Ascending<NodeId>, NodeId> FindOldestMembers(NodeState state)
+    {
+        var least = GetLowest(state, CountLevels, ofUnknown: int.MaxValue);
+        return FindMembers(state, node => CountLevels(node) == least);
+
+        static int CountLevels(NodeInfo node) => node.Parts.Fold(0, (count, part) => count + part.MaxFeatureLevel);
     }
 
     public static Set<Ascending<NodeId>, NodeId> FindFailedTrials(NodeState state) =>

@@ -13,8 +13,10 @@ internal static class UpgradeText
     public static RequestOutcome RefuseInactivePart(NodeState state, string part)
     {
         var lacking = FeatureLevels.FindMembers(state, node => node.FindPart(part) is null);
+        var oldest = FeatureLevels.FindOldestMembers(state);
+        var failed = FeatureLevels.FindFailedTrials(state).Filter(oldest.Contains);
         var obstacle = lacking.IsEmpty
-            ? FindObstacle(state, FeatureLevels.FindLimitingMembers(state))
+            ? FindObstacle(failed, FeatureLevels.FindLimitingMembers(state).Filter(oldest.Contains))
             : $"not active, because it is missing at {TextFormat.Nodes(lacking)}: add it to every node";
         return obstacle.Case is string problem
             ? new RequestOutcome.Rejected(RejectionCause.PartNotActive, $"{PartLevel.Describe(part)} is {problem}")
@@ -33,17 +35,24 @@ internal static class UpgradeText
 
         var limiting = FeatureLevels.FindLimitingMembers(state)
             .Union(FeatureLevels.FindMembers(state, node => node.FeatureLevelLimit < level));
-        var problem = FindObstacle(state, limiting).IfNone($"not active yet: it will be {Condition}");
+        var problem = FindObstacle(FeatureLevels.FindFailedTrials(state), limiting).IfNone($"not active yet: it will be {Condition}");
         return TextFormat.Invariant($"feature level {level} is {problem}");
     }
 
     /// <summary>Returns the line for the status; none if no member supports more than is active, or only unused parts.</summary>
     public static Option<string> DescribeProgress(NodeState state)
     {
-        if (!FeatureLevels.FindFailedTrials(state).IsEmpty) return $"Upgrade failed: {DescribeUnfinished(state)}";
-        if (DescribeOldPrograms(state).Case is string problem) return $"Upgrade in progress: {problem}";
+        var tooOld = state.Configuration.MemberSet.Filter(member => FeatureLevels.IsTooOld(state, member));
+        if (!tooOld.IsEmpty)
+            return $"No rollback is possible: {TextFormat.Nodes(tooOld)} must get a release that supports what is already active, "
+                + $"which is {DescribeLevels(state.Configuration.Metadata.ActiveParts)}";
 
         var limiting = FeatureLevels.FindLimitingMembers(state);
+        if (!FeatureLevels.FindFailedTrials(state).IsEmpty)
+            return $"Upgrade failed: {DescribeUnfinished(state)}. After a correction, "
+                + (limiting.IsEmpty ? "the levels rise by themselves" : "the upgrade stays held");
+        if (DescribeOldPrograms(state).Case is string problem) return $"Upgrade in progress: {problem}";
+
         var target = limiting.IsEmpty ? FeatureLevels.GetAllowed(state) : FeatureLevels.GetSupported(state);
         if (target == state.Configuration.Metadata) return None;
 
@@ -82,9 +91,8 @@ internal static class UpgradeText
             + $"{TextFormat.Nodes(tooOld)}: deploy the same release to all members";
     }
 
-    private static Option<string> FindObstacle(NodeState state, Set<Ascending<NodeId>, NodeId> limiting)
+    private static Option<string> FindObstacle(Set<Ascending<NodeId>, NodeId> failed, Set<Ascending<NodeId>, NodeId> limiting)
     {
-        var failed = FeatureLevels.FindFailedTrials(state);
         if (!failed.IsEmpty) return $"not active, because UpgradeState fails at {TextFormat.Nodes(failed)}";
         if (!limiting.IsEmpty) return $"held back by the FeatureLevelLimit of {TextFormat.Nodes(limiting)}, until 'rxraft finish-upgrade'";
         return None;

@@ -60,8 +60,7 @@ internal static class Upgrades
         // The first use may come long after the rollout, so it must not need every member.
         var current = state.Configuration.Metadata;
         var requested = FeatureLevels.GetRequested(state);
-        var mayActivate = state.Identity.Info.UpgradeTrial == TrialResult.Passed && FeatureLevels.FindFailedTrials(state).IsEmpty;
-        if (requested != current && mayActivate) return Append(state, requested);
+        if (requested != current) return Append(state, requested);
 
         var target = GetTarget(state, leader);
         if (leader.Requests.Upgrade is { } upgrade && (target == current || state.Now >= upgrade.Deadline))

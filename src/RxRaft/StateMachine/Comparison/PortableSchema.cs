@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Generic;
+using System.Diagnostics.CodeAnalysis;
 using System.Linq;
 
 namespace RxRaft;
@@ -27,11 +28,9 @@ internal sealed class PortableSchema(IReadOnlyList<int> declarations)
         var isWhole = compared.IsAssignableTo(state);
         var root = isWhole ? "the whole state" : $"selection {compared}";
         var types = SchemaDigest.FindTypes(isWhole ? state : compared);
-        var libraryTypes = types.Where(type => ValueShape.IsLibraryType(type) && Nullable.GetUnderlyingType(type) is null)
-            .Select(type => type.IsArray ? "an array" : $"type {type.Name}")
-            .Distinct();
+        var contents = ListContents(place: "", isWhole ? state : compared);
         var names = types.Where(type => !ValueShape.IsLibraryType(type)).SelectMany(ListNames);
-        string[] all = [TextFormat.Invariant($"version {SchemaDigest.Version}"), root, .. libraryTypes, .. names];
+        string[] all = [TextFormat.Invariant($"version {SchemaDigest.Version}"), root, .. contents, .. names];
         return all.Select(Hash).Order().ToValueList();
     });
 
@@ -45,7 +44,7 @@ internal sealed class PortableSchema(IReadOnlyList<int> declarations)
     /// <summary>Adds a member to the digest of an object, in any order.</summary>
     /// <remarks>A member without a value adds nothing, because a new one may have the name of an old member of another type.</remarks>
     public static ulong AddMember(ulong digest, ValueMember member, ulong value) =>
-        value == 0 || value == ValueDigest.NullDigest || value == EmptyText || value == EmptyCollection
+        value == 0 || value == ValueDigest.NullDigest || value == EmptyText || value == EmptyCollection || value == member.DefaultDigest
             ? digest
             : digest + StableHash.Add((ulong)member.NameHash, value);
 
@@ -58,14 +57,30 @@ internal sealed class PortableSchema(IReadOnlyList<int> declarations)
 
         // Another version of .NET may rename the private fields of its structs, so these keep counting by their position.
         var isLibraryStruct = ValueShape.IsLibraryType(type) && shape.GetItems is null;
-        var isCase = known.Contains(Hash(NameCase(type)));
+        var isCase = IsDerived(type) && known.Contains(Hash(NameCase(type)));
         return shapes[shape] = isLibraryStruct ? shape : shape.WithNamedMembers(member => known.Contains(member.NameHash), isCase);
     }
 
     private static IEnumerable<string> ListNames(Type type) => type.IsEnum
         ? Enum.GetValues(type).Cast<Enum>().Select(value => $"{value}={value:D}")
-        : ValueShape.For(type).Members.Select(member => member.SerializedName)
+        : ValueShape.For(type).Members.SelectMany(member => ListContents(member.SerializedName, member.Type).Append(member.SerializedName))
             .Concat(DeclaredPart.FindDerivedTypes(type, type.Assembly).Select(NameCase));
+
+    /// <summary>Ties types and members to the member that holds them, so that a new one elsewhere does not hide their removal.</summary>
+    private static IEnumerable<string> ListContents(string place, Type type)
+    {
+        type = Nullable.GetUnderlyingType(type) ?? type;
+        if (type.IsArray) return ListContents(place, type.GetElementType()!).Append($"{place}: an array");
+
+        return ValueShape.IsLibraryType(type)
+            ? type.GenericTypeArguments.SelectMany(item => ListContents(place, item)).Append($"{place}: {type.Name}")
+            : ValueShape.For(type).Members.Select(member => $"{place}.{member.SerializedName}");
+    }
+
+    /// <summary>A plain type may have the same name as a case of a union.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Trimming.KeptMembers)]
+    private static bool IsDerived(Type type) =>
+        type.GetInterfaces().Append(type.BaseType ?? typeof(object)).Any(parent => !ValueShape.IsLibraryType(parent));
 
     private static string NameCase(Type type) => $"case {type.Name}";
 }

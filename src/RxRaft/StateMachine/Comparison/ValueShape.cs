@@ -183,5 +183,15 @@ internal sealed class ValueShape
 /// <summary>A named part of a value, with the function that reads it from that value.</summary>
 internal sealed record ValueMember(string Name, Type Type, Func<object, object?> Read, string SerializedName)
 {
+    private readonly Lazy<ulong> defaultDigest = new(() => ComputeDefaultDigest(Nullable.GetUnderlyingType(Type) ?? Type));
+
     public int NameHash { get; } = PortableSchema.Hash(SerializedName);
+
+    /// <summary>The digest of a value such as <c>0m</c> or <see cref="Guid.Empty"/>; 0 unless the type is such a struct.</summary>
+    public ulong DefaultDigest => defaultDigest.Value;
+
+    [UnconditionalSuppressMessage("Trimming", "IL2067", Justification = "The default of a struct needs no constructor.")]
+    private static ulong ComputeDefaultDigest(Type type) => type is { IsValueType: true, IsGenericType: false, Namespace: nameof(System) }
+        ? ValueDigest.Compute(RuntimeHelpers.GetUninitializedObject(type))
+        : 0;
 }

@@ -78,6 +78,30 @@ public sealed class FeatureLevelsTests
     }
 
     [Theory]
+    [InlineData(null, TrialResult.Failed)]
+    [InlineData(1, TrialResult.Passed)]
+    public void Canary_does_not_hold_back_a_part_that_the_previous_release_has(int? limit, TrialResult trial)
+    {
+        var mixed = leader.Deploy(Main, Locks)
+            .WithMember(S3, info => info with { Parts = [MainUpTo(2), Locks], FeatureLevelLimit = limit, UpgradeTrial = trial });
+
+        Assert.IsType<RequestOutcome.Busy>(UpgradeText.RefuseInactivePart(mixed, Locks.Name));
+        Assert.Equal([new("locks", 1)], mixed.RunUpgrade().Configuration.Metadata.Parts);
+    }
+
+    [Fact]
+    public void Status_tells_a_rollback_that_came_too_late_from_a_rollout()
+    {
+        var deployed = leader.Deploy(MainUpTo(2));
+
+        Assert.StartsWith("Upgrade in progress", DescribeRollback(deployed));
+        Assert.StartsWith("No rollback is possible: S3", DescribeRollback(deployed.RunUpgrade()));
+
+        static string DescribeRollback(NodeState state) =>
+            (string)UpgradeText.DescribeProgress(state.WithMember(S3, info => info with { Parts = [Main] }));
+    }
+
+    [Theory]
     [InlineData("silent")]
     [InlineData("blocked")]
     [InlineData("behind")]

@@ -50,6 +50,31 @@ public sealed class PortableDigestTests
     [Fact]
     public void Renumbered_enum_is_no_difference() => Assert.False(Differ(OneSize.Small, InsertedSize.Small));
 
+    [Fact]
+    public void Renamed_type_that_had_the_name_of_a_case_is_compared() => AssertCompared<(OneKind, Add), (OneKind, Total)>(
+        (new OneKind.Add(), new(95)), same: (new OneKind.Add(), new(95)), other: (new OneKind.Add(), new(105)));
+
+    [Fact]
+    public void Dropped_member_is_no_difference_although_a_new_type_has_its_name() =>
+        Assert.False(Differ(new Noted(95, "note"), new Extended<Noted?>(95, null)));
+
+    [Fact]
+    public void New_struct_with_the_name_of_an_old_member_is_left_out_while_it_has_its_default()
+    {
+        var old = (new Extended<int>(1, 1), new Total(95));
+
+        AssertCompared(old, same: (old.Item1, new Extended<decimal>(95, 0)), other: (old.Item1, new Extended<decimal>(105, 0)));
+        Assert.False(Differ(old, (old.Item1, new Extended<Guid>(95, Guid.Empty))));
+    }
+
+    [Fact]
+    public void One_of_two_collections_may_become_sorted()
+    {
+        var numbers = ImmutableHashSet.Create(1, 2, 3);
+
+        Assert.False(Differ((numbers, numbers), (numbers, numbers.ToImmutableSortedSet())));
+    }
+
     private static void AssertCompared<TOld, T>(TOld old, T same, T other)
     {
         Assert.False(Differ(old, same));
@@ -63,6 +88,10 @@ public sealed class PortableDigestTests
         var release = new Constant<T>(state);
         return new(release, ReplicatedState.CreateInitial(release), maxVerifiedBytes: null);
     }
+
+    private sealed record Add(long Count);
+
+    private sealed record Extended<T>(long Count, T Extra);
 
     private sealed class Constant<T>(T value) : JsonStateMachine<T, int, int>
     {
