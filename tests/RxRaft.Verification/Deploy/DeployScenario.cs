@@ -76,7 +76,7 @@ internal sealed class DeployScenario(IReadOnlyList<ServiceNode> nodes, LedgerCli
         BeginStep($"Freeze the state machine of the leader {frozen}");
         await frozen.SendAsync("/freeze", body: "");
         await ExpectLogAsync("The state machine is stalled by the command at", frozen);
-        await ExpectLogAsync("transfers leadership to S., because its own state machine is stalled", frozen);
+        await ExpectLogAsync("transfers leadership to S., because its state machine is stalled", frozen);
         await FindLeaderAsync(Nodes.Where(node => node != frozen));
 
         Expect(await frozen.SendAsync("/live"), 200, "Healthy", "liveness");
