@@ -53,7 +53,7 @@ internal static class NewCluster
             {
                 FeatureLevel = configuration.Metadata.FeatureLevel,
                 Parts        = configuration.Metadata.Parts,
-                    Pauses       = configuration.Metadata.Pauses,
+                Pauses       = configuration.Metadata.Pauses,
                 RestoreIndex = configuration.Metadata.RestoreIndex,
             },
         };
