@@ -39,9 +39,12 @@ public sealed class NodeBackupsTests
 
     private static InMemoryStorage CreateUsedStorage()
     {
+        // The node has no state machine, so it would stop applying in a cluster that has one.
+        var configuration = ThreeVoters with { Metadata = OldCluster.Metadata with { FeatureLevel = 0 } };
+        var snapshot = StorageTestData.SnapshotOf5Bytes with { Configuration = configuration };
         var storage = new InMemoryStorage();
-        StorageTestData.Complete(storage.WriteSnapshotChunk(StorageTestData.Chunk(StorageTestData.SnapshotOf5Bytes, 0, "state")));
-        StorageTestData.Complete(storage.Persist(StorageTestData.CreateSnapshotChange(StorageTestData.SnapshotOf5Bytes)));
+        StorageTestData.Complete(storage.WriteSnapshotChunk(StorageTestData.Chunk(snapshot, 0, "state")));
+        StorageTestData.Complete(storage.Persist(StorageTestData.CreateSnapshotChange(snapshot)));
         StorageTestData.Complete(storage.Persist(StorageTestData.Entries(from: 3, count: 4) with { Metadata = OldCluster.Stored }));
         return storage;
     }

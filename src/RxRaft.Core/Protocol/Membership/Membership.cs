@@ -23,7 +23,10 @@ internal static class Membership
     private static Transition StartChange(NodeState state, RequestId request, MembershipChange requestedChange, ClusterPauses endedPause)
     {
         if (state.Role is not Leader leader) return state.Answer(request, new RequestOutcome.NotLeader(state.LeaderId));
-        if (leader.Requests.Change.IsSome || HasUncommittedConfiguration(state) || state.Configuration is not Simple current)
+
+        // The first entry of a cluster may be a configuration, but it changes no members. The change waits for it, as for a no-op.
+        var isChanging = HasUncommittedConfiguration(state) && state.Log.ConfigurationIndex != leader.TermStartIndex;
+        if (leader.Requests.Change.IsSome || isChanging || state.Configuration is not Simple current)
             return state.Reject(
                 request, RejectionCause.ChangeInProgress, $"another membership change is in progress ({state.Configuration})");
 

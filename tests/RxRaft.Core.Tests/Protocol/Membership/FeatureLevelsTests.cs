@@ -21,6 +21,17 @@ public sealed class FeatureLevelsTests
     }
 
     [Fact]
+    public void Change_of_members_waits_for_the_first_entry_of_a_new_cluster()
+    {
+        var elected = Given.Candidate().Deploy().Receive(S2, Messages.VoteGranted(4)).State;
+
+        var waiting = elected.ChangeMembership(new MembershipChange.AddLearner(S4)).State;
+
+        Assert.Equal(elected.LastLog, waiting.LastLog);
+        Assert.Contains(S4, waiting.RunHeartbeats(EnoughHeartbeats).Configuration.Members);
+    }
+
+    [Fact]
     public void New_cluster_begins_at_the_lowest_level_of_its_program_if_the_limit_is_below_that()
     {
         var candidate = Given.Candidate().Deploy(MainUpTo(4) with { MinFeatureLevel = 3 }).WithLimitAtS3(1);
