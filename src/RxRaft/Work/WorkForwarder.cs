@@ -17,14 +17,17 @@ namespace RxRaft;
 internal sealed class WorkForwarder<T>(string name, IObserver<T> observer, ObserverScheduler observers)
 {
     private readonly Lock gate = new();         // held while the observer runs, so the node never takes it
-    private readonly AsyncLocal<bool> isWithinObserver = new();
+
+    /// <summary>Not a Boolean: .NET 10 removes only null from an execution context, so a long-lived thread would keep each false.</summary>
+    private readonly AsyncLocal<IObserver<T>?> callingObserver = new();
+
     private volatile TaskCompletionSource<Exception?>? runEnded;
     private volatile bool isClosed;
     private bool isForwarding;
     private Action? deferredEnd;
 
     /// <summary>Whether the caller is the observer, or code that the observer has started and may wait for.</summary>
-    public bool IsObserverCalling => gate.IsHeldByCurrentThread || isWithinObserver.Value;
+    public bool IsObserverCalling => gate.IsHeldByCurrentThread || callingObserver.Value is not null;
 
     /// <summary>Subscribes to the work, until it ends or the token is cancelled.</summary>
     /// <returns>Completes when the subscription is disposed, and the observer has returned.</returns>
@@ -115,9 +118,11 @@ internal sealed class WorkForwarder<T>(string name, IObserver<T> observer, Obser
             if (!isHeld() || leaseLost.IsCancellationRequested || isClosed) return;
 
             var wasForwarding = isForwarding;
-            isForwarding = isWithinObserver.Value = true;
+            isForwarding = true;
+            callingObserver.Value = observer;
             observer.OnNext(value);
-            isForwarding = isWithinObserver.Value = wasForwarding;
+            isForwarding = wasForwarding;
+            if (!wasForwarding) callingObserver.Value = null;
             if (deferredEnd is { } end) DeliverEnd(end);
         }
     }

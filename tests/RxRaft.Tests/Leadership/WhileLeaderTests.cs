@@ -2,6 +2,7 @@ using System.Collections.Generic;
 using System.Reactive.Disposables;
 using System.Reactive.Linq;
 using System.Reactive.Subjects;
+using System.Threading;
 using System.Threading.Tasks;
 
 namespace RxRaft.Tests;
@@ -23,6 +24,27 @@ public sealed class WhileLeaderTests
         LoseAndRegainLease();
 
         Assert.Equal(["T1", "unsubscribed", "T1"], events);
+    }
+
+    [Fact]
+    public void Value_leaves_nothing_in_the_execution_context_of_its_thread()
+    {
+        using var values = new Subject<string>();
+        Observe(_ => values);
+        harness.BecomeLeader();
+        var isUnchanged = false;
+        var source = new Thread(() =>
+        {
+            var empty = ExecutionContext.Capture();
+            values.OnNext("value");
+            isUnchanged = ExecutionContext.Capture() == empty;
+        });
+
+        source.UnsafeStart();
+        source.Join();
+
+        Assert.Equal(["value"], events);
+        Assert.True(isUnchanged);
     }
 
     [Fact]
