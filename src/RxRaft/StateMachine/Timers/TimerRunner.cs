@@ -55,6 +55,7 @@ internal sealed class TimerRunner<TState, TCommand, TResult>(
         if (node.Role is Role.Leader && applied?.Term == node.CurrentTerm)
         {
             CheckAsLeader(node, applied);
+            if (alarm is not null) WakeBy(view.Now + PollInterval);     // if it is cut off, only a wake-up can end the alarm
             return;
         }
 

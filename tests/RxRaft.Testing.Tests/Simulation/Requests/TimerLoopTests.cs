@@ -33,6 +33,20 @@ public sealed class TimerLoopTests : IDisposable
 
     public void Dispose() => cluster.Dispose();
 
+    [Fact]
+    public void Leader_that_is_cut_off_with_a_pending_timer_loses_its_alarm()
+    {
+        Propose(new(Clock.Elapsed, Id: 1, Add: 1, Repeats: Endless));
+        Assert.True(cluster.RunUntil(_ => Alarms.Any(), 10 * Second));
+        var (former, lastIndex) = (Leader, Leader.State.Log.LastIndex);
+        Assert.True(cluster.RunUntil(_ => former.State.Log.LastIndex > lastIndex, 2 * Second));
+
+        cluster.Network.IsolateNode(former.Id);
+        cluster.RunFor(5 * Second);
+
+        Assert.Empty(former.Status.Alarms);
+    }
+
     [Theory]
     [InlineData(Clock.Elapsed, 1, 0)]
     [InlineData(Clock.Date, 1, 0)]
