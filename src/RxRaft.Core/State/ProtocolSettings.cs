@@ -35,7 +35,8 @@ public sealed record ProtocolSettings(
 
     /// <summary>
     /// The time between two comparisons of the states of all members; the leader's setting counts. Each adds one entry to the log, and
-    /// reads the whole state in the background. A difference raises an alarm. 0 turns it off. Default: 5 minutes.
+    /// reads the whole state in the background. A difference raises an alarm, and shortens this time to 20 s while it lasts.
+    /// 0 turns it off. Default: 5 minutes.
     /// </summary>
     public TimeSpan StateCheckInterval { get; init; } = TimeSpan.FromMinutes(5);
 

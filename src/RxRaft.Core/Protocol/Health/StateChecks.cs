@@ -8,11 +8,15 @@ namespace RxRaft.Protocol;
 /// </remarks>
 internal static class StateChecks
 {
+    /// <summary>The node with the wrong state may have missed the check, or have lost its alarm by a restart. It must learn soon.</summary>
+    private static readonly TimeSpan MaxIntervalAfterDifference = TimeSpan.FromSeconds(20);
+
     /// <summary>Starts a check if the node is the leader and the interval has passed.</summary>
     /// <remarks>Also in an idle cluster, because a restart from a snapshot can change a state without any command.</remarks>
     public static Transition StartCheckIfDue(NodeState state)
     {
         var interval = state.Settings.StateCheckInterval;
+        if (!state.StateCheck.Different.IsEmpty) interval = Durations.Min(interval, MaxIntervalAfterDifference);
         var isDue = interval > TimeSpan.Zero && state.Now - state.StateCheck.LastCheckTime >= interval;
         return isDue ? StartCheck(state) : state.ToTransition();
     }

@@ -18,6 +18,17 @@ public class StateChecksTests
         Assert.Equal(appends, log[log.LastIndex].Payload is Payload.CheckState);
     }
 
+    [Theory]
+    [InlineData(true), InlineData(false)]
+    public void Leader_that_knows_a_difference_checks_again_after_20_seconds(bool differs)
+    {
+        var leader = Report(Compute(CreateLeader(intervalMs: 300_000), Own), S2, differs ? Other : Own);
+
+        var log = StateChecks.StartCheckIfDue(leader with { Now = leader.Now + Ms(20_000) }).State.Log;
+
+        Assert.Equal(differs, log[log.LastIndex].Payload is Payload.CheckState);
+    }
+
     [Fact]
     public void Leader_appends_no_check_before_the_previous_one_is_applied() =>
         Assert.Null(CreateLeader().TickAtDeadline().State.TickAtDeadline().Persist());
