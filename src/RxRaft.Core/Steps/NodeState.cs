@@ -128,9 +128,9 @@ public sealed record NodeState(
 
     /// <summary>
     /// Whether the node has been removed from the cluster, according to its own log. A node that is about to become a member is
-    /// not in its configuration either, but it has a leader.
+    /// not in its configuration either. But it has never been removed or, if it is added again, it has a leader.
     /// </summary>
-    internal bool HasLeft => !HasNeverJoined && LeaderId.IsNone
+    internal bool HasLeft => LeaderId.IsNone && Configuration.Metadata.Removed.Contains(Self)
         && Log.ConfigurationIndex <= CommitIndex && !Configuration.MemberSet.Contains(Self);
 
     /// <summary>The leader of the current term; none if the node has received no message from it.</summary>

@@ -78,16 +78,17 @@ public class NewMemberTests
     [Fact]
     public void Node_has_left_when_its_removal_is_committed_and_it_has_no_leader()
     {
-        var others = ClusterConfiguration.Of(2, 3);
-        var leaving = Given.Follower(log: RaftLog.FromSnapshot(Snapshot.CreateInitial(ClusterOf(3)))
-            .Append(Seq1(new LogEntry(At(1, 1), new Payload.Configure(others)))));
+        var beforeJoin = ClusterConfiguration.Of(2, 3);
+        var others = beforeJoin with { Metadata = ClusterOf(3).Metadata with { Removed = NodeSet.Of(S1) } };
+        var member = Given.Follower();
+        var leaving = member with { Log = member.Log.Append(Seq1(new LogEntry(At(1, 1), new Payload.Configure(others)))) };
+        var removed = leaving with { CommitIndex = Index(1) };
 
-        Assert.True(Given.Follower(cluster: others).HasLeft);
-        Assert.True((leaving with { CommitIndex = Index(1) }).HasLeft);
+        Assert.True(removed.HasLeft);
         Assert.False(leaving.HasLeft);
         Assert.All(
             [Given.Follower(), Given.Follower(cluster: S1AsLearner), Given.Follower(cluster: ClusterConfiguration.Empty),
-                Given.FollowerOf(S2, cluster: others)],
+                removed with { Role = new Role.Follower(S2) }, Given.Follower(cluster: beforeJoin)],
             state => Assert.False(state.HasLeft));
     }
 
