@@ -46,10 +46,23 @@ internal sealed record SettingsState(long Revision, SettingValues Values)
         var values = Values.WithComparers(SettingsKeys.Comparer);       // the result of a query has lost it
         if (sections is []) return this with { Values = values };
 
-        var history = History.ConvertAll(change => change with { Replaced = change.Replaced.RemoveAll(old => IsLeftOut(old.Key)) });
-        return this with { Values = values.RemoveRange(values.Keys.Where(IsLeftOut)), History = history };
+        var history = (this with { Values = values }).WalkBack().Reverse().Select(step => step.Change with
+        {
+            Replaced = [.. step.Change.Replaced.Where(old => IsSelected(old.Key)), .. FindChangedMarks(step.Before, step.After)],
+        });
+        var own = values.RemoveRange(values.Keys.Where(key => !IsSelected(key)));
+        return this with { Values = Overwrite(own, GetMarks(values)), History = [.. history] };
 
-        bool IsLeftOut(string key) => !sections.Any(section => SettingsKeys.IsInSection(key, section));
+        bool IsSelected(string key) => sections.Any(section => SettingsKeys.IsInSection(key, section))
+            && !sections.Contains(SettingsKeys.FindReplacedSection(key), SettingsKeys.Comparer);
+
+        IEnumerable<Setting> FindChangedMarks(SettingValues before, SettingValues after) => GetMarks(before).Except(GetMarks(after));
+
+        // A section is also replaced if one above it is.
+        IEnumerable<Setting> GetMarks(SettingValues all) =>
+            from section in sections
+            let marks = SettingsKeys.GetPath(section).Select(path => all.GetValueOrDefault(SettingsKeys.CreateReplaceMark(path)))
+            select new Setting(SettingsKeys.CreateReplaceMark(section), marks.FirstOrDefault(mark => mark is not null));
     }
 }
 

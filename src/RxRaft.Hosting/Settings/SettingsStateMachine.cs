@@ -19,6 +19,9 @@ internal sealed class SettingsStateMachine : JsonStateMachine<SettingsState, Set
     /// <summary>What the JSON of a key in the history needs beyond its text, in escaped characters.</summary>
     private const int OverheadPerKey = 5;
 
+    /// <summary>A section with a mistake loses its history only when it takes this many times the room of any other.</summary>
+    private const int RejectedSectionFactor = 20;
+
     public static readonly SettingsStateMachine Instance = new();
 
     public override SettingsState InitialState => SettingsState.Empty;
@@ -83,16 +86,28 @@ internal sealed class SettingsStateMachine : JsonStateMachine<SettingsState, Set
 
     private static (SettingsState, SettingsResult) Undo(SettingsState state, SettingsCommand.Undo undo, ApplyContext context)
     {
-        var (change, _, after) = state.WalkBack().FirstOrDefault(step => step.Change.Number == undo.Revision);
+        var (change, before, after) = state.WalkBack().FirstOrDefault(step => step.Change.Number == undo.Revision);
         if (change is null) return Refuse($"The history has no revision {undo.Revision}: name one that it shows");
         if (change.IsPartial) return Refuse($"The history has only a part of revision {undo.Revision}: set its keys instead");
-        if (change.Replaced.Find(old => state.Values.GetValueOrDefault(old.Key) != after.GetValueOrDefault(old.Key)) is { } later)
-            return Refuse($"'{later.Key}' was changed again after revision {undo.Revision}: undo that change first, or set the key");
+        if (FindLaterChange(change, before, after, state.Values) is { } later)
+            return Refuse($"'{later}' was changed again after revision {undo.Revision}: undo that change first, or set the key");
 
         return Commit(state, SettingsState.Overwrite(state.Values, change.Replaced), undo.Author, undo.CheckedRevision, context);
 
         (SettingsState, SettingsResult) Refuse(FormattableString reason) =>
             (state, new(SettingsOutcome.ConditionFailed, FormattableString.Invariant(reason)));
+    }
+
+    /// <summary>Returns a key that has changed again. A replaced section counts as one value, or an undo would mix two lists.</summary>
+    private static string? FindLaterChange(SettingsRevision change, SettingValues before, SettingValues after, SettingValues current)
+    {
+        var keys = change.Replaced.Select(old => old.Key).ToHashSet(SettingsKeys.Comparer);
+        var sections = keys.SelectMany(SettingsKeys.GetPath).Where(IsReplaced).ToHashSet(SettingsKeys.Comparer);
+        return SettingsState.FindChangedKeys(after, current)
+            .Find(key => keys.Contains(key) || sections.Overlaps(SettingsKeys.GetPath(key)));
+
+        bool IsReplaced(string section) =>
+            new[] { before, after, current }.Any(values => values.ContainsKey(SettingsKeys.CreateReplaceMark(section)));
     }
 
     private static (SettingsState, SettingsResult) Commit(
@@ -136,12 +151,15 @@ internal sealed class SettingsStateMachine : JsonStateMachine<SettingsState, Set
             Func<SettingsRevision, int> getWeight = history.Count >= MaxRevisions ? _ => 1 : Measure;
             var largest = history.Select(change => (Change: change, Weight: getWeight(change)))
                 .SelectMany(entry => entry.Change.GetTopSections(), (entry, section) => (Section: section, entry.Weight))
-                .GroupBy(entry => entry.Section, SettingsKeys.Comparer).MaxBy(section => section.Sum(entry => entry.Weight))!.Key;
+                .GroupBy(entry => entry.Section, SettingsKeys.Comparer)
+                .MaxBy(section => section.Sum(entry => entry.Weight) * (IsRejected(section.Key) ? 1 : RejectedSectionFactor))!.Key;
             var kept = rejected.Except([largest], SettingsKeys.Comparer).ToList();
             history = Forget(history, history.FindIndex(change => change.Touches(largest)), kept);
         }
 
         return history;
+
+        bool IsRejected(string section) => rejected.Contains(section, SettingsKeys.Comparer);
     }
 
     /// <summary>Forgets a change, except in the kept sections. If its other sections have older changes, one of those goes first.</summary>

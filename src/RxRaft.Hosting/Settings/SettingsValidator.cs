@@ -34,7 +34,12 @@ internal sealed class SettingsValidator(IServiceProvider services, IServiceColle
         foreach (var options in FindAffectedOptions(keys))
         {
             var trial = Bind(options, after);
-            if (trial.Failure is null || FindValidValues(options, own) is not { } valid) continue;
+            if (trial.Failure is null) continue;
+
+            // Options that lack a required value may need several changes to become valid. But each value must be readable.
+            var becomesUnreadable = trial.Failure is not OptionsValidationException
+                && Bind(options, before).Failure is OptionsValidationException;
+            if ((becomesUnreadable ? before : FindValidValues(options, own)) is not { } valid) continue;
 
             // Options that are invalid already must not refuse a change of another key, nor a part of their correction.
             var changed = SettingsState.Overwrite(valid, keys.Select(key => new Setting(key, after.GetValueOrDefault(key))));

@@ -32,6 +32,16 @@ public sealed class InvalidSettingTests : IDisposable
     }
 
     [Fact]
+    public void Typo_in_the_first_value_of_a_required_setting_is_refused()
+    {
+        cluster = new(services => services.AddOptions<OrderLimits>().BindConfiguration("Limits").Validate(limits => limits.MaxItems > 5));
+
+        var failure = Assert.Throws<ArgumentException>(() => Cluster.Set(MaxItems, Typo));
+
+        Assert.StartsWith($"'{MaxItems}'", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Removal_of_a_required_value_is_refused()
     {
         cluster = new(services => services.AddOptions<OrderLimits>().BindConfiguration("Limits").Validate(limits => limits.MaxItems > 5));

@@ -49,6 +49,27 @@ public sealed class SettingsHistoryTests
     }
 
     [Fact]
+    public void Undo_does_not_mix_two_versions_of_a_list()
+    {
+        Apply(new SettingsChange().SetList("List", "x").Command);
+        Apply(new SettingsChange().SetList("List", "x", "y").Command);
+
+        Assert.StartsWith("'List:1' was changed again", Undo(1).Reason, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Mistake_stays_in_the_history_while_many_other_sections_change_once()
+    {
+        Set("Limits:Max", "10");
+        Set("Limits:Max", "1,000");
+        Apply(new SettingsCommand.Reject(state.Revision, "Limits", "Limits:Max", "web"));
+
+        for (var i = 0; i < 300; i++) Set($"Tenant{i}", "on");
+
+        Assert.Equal(SettingsOutcome.Applied, Undo(2).Outcome);
+    }
+
+    [Fact]
     public void Busy_section_pushes_out_only_its_own_changes()
     {
         Set("Quiet", "1");

@@ -33,6 +33,18 @@ public sealed class SettingsListTests : IDisposable
     }
 
     [Fact]
+    public void Replaced_section_counts_for_a_process_that_takes_only_a_part_of_it()
+    {
+        string[] file = [$"{Partners}:0=a", $"{Partners}:1=b", "Limits:MaxItems=7"];
+        var narrow = cluster.AddClient("narrow", (services, _) => OrderLimits.Bind(services), file, sections: [Partners]);
+
+        cluster.Change(new SettingsChange().Replace("Limits").Set($"{Partners}:0", "x"));
+
+        Assert.Equal(["x"], cluster.Read<OrderLimits>(narrow).Partners);
+        Assert.Equal(7, cluster.Read<OrderLimits>(narrow).MaxItems);
+    }
+
+    [Fact]
     public void Item_of_a_replaced_list_gets_no_property_from_the_file()
     {
         cluster.Change(new SettingsChange().Replace("Limits:Uplinks").Set("Limits:Uplinks:0:Host", "new"));
