@@ -32,6 +32,14 @@ public sealed class LeaseTests
     }
 
     [Fact]
+    public void Deadline_is_at_most_one_lifetime_away()
+    {
+        var deadline = new LeaseCommand.SetDeadlines(Prelude.Array(new SilentLease(Id, Version: 1, Seconds(3_600))));
+
+        Assert.Equal(Seconds(10), Apply(Renewed, deadline, index: 2).Entries[Id].Deadline);
+    }
+
+    [Fact]
     public void Deadline_that_a_renewal_has_overtaken_is_ignored()
     {
         var deadline = new LeaseCommand.SetDeadlines(Prelude.Array(new SilentLease(Id, Version: 1, Seconds(6))));
