@@ -85,6 +85,7 @@ internal sealed class NodeLink : IDisposable
             Problem = Handshake.SanitizeForLog(status.Problem),
             Cluster = new(status.ClusterIdentity),
             KnownNodes = status.KnownNodes,
+            RestoreTerm = new(status.RestoreTerm),
         };
     }
 }

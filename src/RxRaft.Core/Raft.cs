@@ -28,7 +28,10 @@ public static class Raft
             "a storage keeps the Metadata of its writes; this one has returned a log without it");
 
         var stored = Recover(self, listedMembers, settings, recovered, newDisk: new(startId));
-        var started = stored.ResetElectionDeadline() with { CommitIndex = stored.Snapshot.LastIncluded.Index };
+
+        // The entries up to a restore are committed. A copy without a quorum would otherwise show the state of its original.
+        var committed = LogIndex.Max(stored.Snapshot.LastIncluded.Index, stored.Configuration.Metadata.RestoreIndex);
+        var started = stored.ResetElectionDeadline() with { CommitIndex = committed };
         return ReportStart(started)
             .Then(now => Identification.OnStart(now, startId, maxLibraryLevel, parts ?? NodeInfo.DefaultParts, address))
             .WithDerivedEffects(before: stored);            // writes the new start, and restores the snapshot

@@ -70,6 +70,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         var status = new Status { Term = state.CurrentTerm.Value, Leader = GetLeader(state), IsReady = IsReady(state) };
         status.Problem = DelayCauses.FindObstacle(state) ?? "";
         status.ClusterIdentity = state.Configuration.Metadata.Identity.Value;
+        status.RestoreTerm = state.Configuration.Metadata.RestoreTerm.Value;
 
         var addresses = getAddresses();
         var listed = state.Identity.Discovery.ListedMembers.MemberSet;

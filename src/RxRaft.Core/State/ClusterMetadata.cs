@@ -49,6 +49,13 @@ public sealed record ClusterMetadata(
     /// </summary>
     public LogIndex RestoreIndex { get; init; }
 
+    /// <summary>The term in which a restored or recovered cluster has begun to serve, and until then its first. Otherwise zero.</summary>
+    /// <remarks>It tells clients which of two clusters with the same origin is the later one.</remarks>
+    public Term RestoreTerm { get; init; }
+
+    /// <summary>Whether the restore at <see cref="RestoreIndex"/> has changed the name of the cluster.</summary>
+    public bool IsCopy { get; init; }
+
     /// <summary>Whether there is no cluster yet, so that the other properties have no meaning.</summary>
     public bool IsEmpty => LibraryLevel == 0;
 

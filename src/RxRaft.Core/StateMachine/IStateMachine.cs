@@ -85,7 +85,8 @@ public interface IStateMachine<TState, TCommand, TResult>
     /// </summary>
     /// <param name="state">The last state of the old cluster that was saved. It must not be changed.</param>
     /// <param name="isCopy">
-    /// Whether the old cluster may still serve: this one has another name, or comes from such a copy whose outbox was never started.
+    /// Whether the restore has changed the name of the cluster, so that the old one may still serve. For a state machine that becomes
+    /// active later, it is also true while the outbox of an earlier copy is paused.
     /// </param>
     /// <param name="context">The entry that marks the restore. Its two clocks are those of the last entries before it.</param>
     /// <returns>The state for the first command, timer and linearizable read of the new cluster.</returns>
@@ -93,6 +94,7 @@ public interface IStateMachine<TState, TCommand, TResult>
     /// Remove what describes the old deployment, such as the addresses of its processes. Every node calls it once for each restore, at the
     /// same entry of the log. So it must be deterministic, like <see cref="Apply"/>, and a change needs a new feature level. If it throws,
     /// the node stops applying until it is restarted with a corrected program.
+    /// A state machine that is not active in the restored data gets one call when it becomes active, with its initial state.
     /// </remarks>
     TState ApplyRestore(TState state, bool isCopy, ApplyContext context) => state;
 

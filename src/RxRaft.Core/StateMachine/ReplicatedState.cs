@@ -19,6 +19,9 @@ public sealed record ReplicatedState<TState, TResult>(LogIndex LastApplied, TSta
 
     internal KeyedResults<TResult> KeyedResults { get; init; } = KeyedResults<TResult>.Empty;
 
+    /// <summary>Whether the cluster was restored while this part was not active. The old one may have used it after the backup.</summary>
+    internal bool AwaitsRestore { get; init; }
+
     /// <summary>Creates a builder that starts with this state and applies entries. This state does not change.</summary>
     public ReplicatedStateBuilder<TState, TResult> ToBuilder() => new(this);
 }
@@ -139,11 +142,17 @@ public static class ReplicatedState
         IStateMachine<TState, TCommand, TResult> stateMachine, ReplicatedStateBuilder<TState, TResult> builder, ClusterMetadata metadata)
     {
         var level = metadata.GetFeatureLevel(builder.Part);
+        var isRestore = metadata.RestoreIndex == builder.LastApplied;
+        builder.AwaitsRestore |= isRestore;
         if (level == 0) return None;        // a part keeps its initial state until it is active
 
         SetFeatureLevel(stateMachine, builder, level);
-        if (metadata.RestoreIndex == builder.LastApplied)
-            builder.State = stateMachine.ApplyRestore(builder.State, isCopy: metadata.IsPaused(ClusterPauses.Outbox), builder.Context);
+        if (!builder.AwaitsRestore) return None;
+
+        // A part that becomes active later may have missed several restores. The pause of the outbox shows a copy among them.
+        var isCopy = metadata.IsCopy || (!isRestore && metadata.IsPaused(ClusterPauses.Outbox));
+        builder.State = stateMachine.ApplyRestore(builder.State, isCopy, builder.Context);
+        builder.AwaitsRestore = false;
         return None;
     }
 

@@ -22,6 +22,7 @@ public sealed class ReplicatedStateBuilder<TState, TResult>
         (FeatureLevel, ElapsedTime) = (replica.FeatureLevel, replica.ElapsedTime);
         Keys = new(replica.KeyedResults);
         WallClock = replica.WallClock;
+        AwaitsRestore = replica.AwaitsRestore;
         hasNewSessions = sessions.ById.Exists(session => session.LastUsedTime.IsNone);
     }
 
@@ -38,12 +39,16 @@ public sealed class ReplicatedStateBuilder<TState, TResult>
         ElapsedTime = ElapsedTime,
         WallClock = WallClock,
         KeyedResults = Keys.ToImmutable(),
+        AwaitsRestore = AwaitsRestore,
     };
 
     /// <summary>The name of the part that this is the state of. It selects the feature level in a configuration.</summary>
     internal string Part { get; init; } = PartLevel.Main;
 
     internal int FeatureLevel { get; set; }
+
+    /// <inheritdoc cref="ReplicatedState{TState, TResult}.AwaitsRestore"/>
+    internal bool AwaitsRestore { get; set; }
 
     /// <summary>That of the entry that is being applied. It is not part of the state.</summary>
     internal Term Term { get; set; }

@@ -49,6 +49,8 @@ internal static class MetadataEncoding
             Parts        = { ToProto(metadata.Parts) },
             Pauses       = (uint)metadata.Pauses,
             RestoreIndex = metadata.RestoreIndex.Value,
+            RestoreTerm  = metadata.RestoreTerm.Value,
+            IsCopy       = metadata.IsCopy,
         };
         if (metadata.FeatureLevel != 1) proto.FeatureLevel = metadata.FeatureLevel;
         foreach (var (node, disk) in metadata.Disks) proto.Disks.Add(node.Value, disk.Value);
@@ -70,6 +72,8 @@ internal static class MetadataEncoding
             Parts        = FromProto(proto.Parts),
             Pauses       = (ClusterPauses)(proto.Pauses & int.MaxValue),
             RestoreIndex = new(proto.RestoreIndex),
+            RestoreTerm  = new(proto.RestoreTerm),
+            IsCopy       = proto.IsCopy,
             Addresses    = NodeMap.From(proto.Addresses.Select(address => (new NodeId(address.Key), address.Value))),
             AddressChanges = NodeMap.From(proto.AddressChanges.Select(change =>
                 (new NodeId(change.Key), new AddressChange(change.Value.Previous, change.Value.Announced)))),

@@ -11,6 +11,9 @@ internal static class NewCluster
     /// <summary>A distance between terms that exceeds the number of elections in any cluster.</summary>
     private const ulong TermsAhead = 1_000_000_000;
 
+    /// <summary>In milliseconds. A clock that is behind the old term by no more than this has an everyday error.</summary>
+    private const ulong MaxUsualLag = 2 * TimeSpan.MillisecondsPerDay;
+
     /// <summary>Creates the first state of the new cluster.</summary>
     /// <param name="old">The log of the old cluster.</param>
     /// <param name="oldTerm">Its latest known term.</param>
@@ -26,6 +29,7 @@ internal static class NewCluster
         var identity = isCopy ? ClusterIdentity.FromRandom(drawRandom()) : latest.Identity.CreateSuccessor(drawRandom());
         var disk     = new DiskId(drawRandom());
         var timeouts = latest.Timeouts;
+        var position = new LogPosition(GetFirstTerm(oldTerm, now), old.LastIndex.Next);
         var metadata = new ClusterMetadata(latest.LibraryLevel, identity, timeouts, NodeMap.Of((self, disk)), []);
 
         var snapshot = old.Snapshot with { Configuration = Replace(old.Snapshot.Configuration) };
@@ -34,9 +38,8 @@ internal static class NewCluster
             if (entries[i].Payload is Payload.Configure(var configuration))
                 entries[i] = entries[i] with { Payload = new Payload.Configure(Replace(configuration)) };
 
-        var position = new LogPosition(GetFirstTerm(oldTerm, now), old.LastIndex.Next);
-        var pauses   = latest.Pauses | ClusterPauses.Service | (isCopy ? ClusterPauses.Outbox : ClusterPauses.None);
-        var restore  = old.Configuration with { Metadata = latest with { Pauses = pauses, RestoreIndex = position.Index } };
+        var pauses  = latest.Pauses | ClusterPauses.Service | (isCopy ? ClusterPauses.Outbox : ClusterPauses.None);
+        var restore = old.Configuration with { Metadata = latest with { Pauses = pauses, RestoreIndex = position.Index, IsCopy = isCopy } };
 
         var log  = RaftLog.FromSnapshot(snapshot, old.Base).Append(entries.AsSeq()).WithSnapshot(snapshot, old.Base)
             .Append(Seq1(new LogEntry(position, new Payload.Configure(Replace(restore)))));
@@ -55,6 +58,8 @@ internal static class NewCluster
                 Parts        = configuration.Metadata.Parts,
                 Pauses       = configuration.Metadata.Pauses,
                 RestoreIndex = configuration.Metadata.RestoreIndex,
+                IsCopy       = configuration.Metadata.IsCopy,
+                RestoreTerm  = position.Term,
             },
         };
     }
@@ -62,12 +67,17 @@ internal static class NewCluster
     /// <summary>Returns a term above those of all earlier clusters with this data, because terms are fencing tokens.</summary>
     /// <remarks>
     /// A fixed distance would give two restores of one backup the same terms. So this is the Unix time in milliseconds, which grows
-    /// faster than any term. If the clock is or was evidently wrong, the distance is used in addition.
+    /// faster than any term. If the clock is or was far off, the distance is used in addition.
     /// </remarks>
     public static Term GetFirstTerm(Term old, DateTimeOffset now)
     {
         var time = (ulong)Math.Max(0, now.ToUnixTimeMilliseconds());
-        return new(time > Math.Max(old.Value, TermsAhead) ? time : checked(old.Value + TermsAhead + time));
+        if (time <= TermsAhead || time + MaxUsualLag < old.Value) return new(checked(old.Value + TermsAhead + time));
+        if (time > old.Value) return new(time);
+
+        // A few minutes ahead, and one more with each second. A term far in the future would leave the date useless for the next loss.
+        var lag = old.Value - time;
+        return new(old.Value + (2 * MaxUsualLag - lag) / TimeSpan.MillisecondsPerSecond);
     }
 
     public static NewClusterReport Describe(string directory, ClusterId cluster, NodeId self, PersistentState state, RaftLog old) => new(

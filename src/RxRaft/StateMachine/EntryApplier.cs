@@ -92,6 +92,7 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
         LastApplied = snapshot.LastIncluded.Index,
         ElapsedTime = clocks.ElapsedTime,
         WallClock = clocks.WallClock,
+        AwaitsRestore = snapshot.Configuration.Metadata.RestoreIndex > LogIndex.Zero,
     });
 
     public void Publish(Snapshot snapshot)

@@ -20,13 +20,23 @@ public class StateMachineCallsTests
         Assert.Throws<NotSupportedException>(() => Apply(new Recorder(MinFeatureLevel: 2), Configure(level: 1), Command("a")));
 
     [Theory]
-    [InlineData(ClusterPauses.None, "restore ")]
-    [InlineData(ClusterPauses.Outbox, "copy ")]
-    public void Only_the_first_configuration_of_a_restored_cluster_announces_the_restore(ClusterPauses pauses, string calls)
+    [InlineData(false, "restore ")]
+    [InlineData(true, "copy ")]
+    public void Only_the_first_configuration_of_a_restored_cluster_announces_the_restore(bool isCopy, string calls)
     {
-        var restored = Configure(ClusterOf(3).Metadata with { RestoreIndex = Index(1), Pauses = pauses });
+        var restored = Configure(ClusterOf(3).Metadata with { RestoreIndex = Index(1), IsCopy = isCopy });
 
         Assert.Equal(calls, Apply(new Recorder(), restored, restored, restored).State);
+    }
+
+    [Fact]
+    public void State_machine_that_is_not_active_in_the_backup_learns_of_the_restore_when_it_becomes_active()
+    {
+        var active = ClusterOf(3).Metadata with { RestoreIndex = Index(1) };
+        var inactive = Configure(active with { FeatureLevel = 0 });
+
+        Assert.Equal("", Apply(new Recorder(), inactive, inactive).State);
+        Assert.Equal("restore ", Apply(new Recorder(), inactive, Configure(active), Configure(active)).State);
     }
 
     [Fact]

@@ -69,7 +69,8 @@ public sealed class ReplacedClusterTests : IDisposable
     private StorageBackup Restore(ulong seed, bool isCopy)
     {
         var (old, random) = (Cluster.BackUpStorage(new(1)), new SeededRandom(seed));
-        var state = NewCluster.Create(old.State.Log, old.State.CurrentTerm, new(1), DateTimeOffset.UnixEpoch, isCopy, random.NextUInt64);
+        var date = DateTimeOffset.UnixEpoch.AddMinutes(seed);
+        var state = NewCluster.Create(old.State.Log, old.State.CurrentTerm, new(1), date, isCopy, random.NextUInt64);
         return old with { State = state };
     }
 

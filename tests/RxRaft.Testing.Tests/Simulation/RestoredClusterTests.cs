@@ -121,7 +121,7 @@ public sealed class RestoredClusterTests : IDisposable
     }
 
     [Fact]
-    public void Each_restore_is_applied_once_by_every_node_and_a_copy_stays_a_copy()
+    public void Each_restore_is_applied_once_by_every_node_and_only_a_new_name_makes_a_copy()
     {
         foreach (var isCopy in new[] { false, true, false })
         {
@@ -130,7 +130,55 @@ public sealed class RestoredClusterTests : IDisposable
             backup = cluster.BackUpStorage(S2);
         }
 
-        Assert.All(cluster.Nodes, node => Assert.Equal("a restored fired copied copied", GetNode(node).ReadStale().State));
+        Assert.All(cluster.Nodes, node => Assert.Equal("a restored fired copied restored", GetNode(node).ReadStale().State));
+    }
+
+    [Fact]
+    public void Copy_without_a_quorum_does_not_show_the_snapshot_of_its_original()
+    {
+        cluster.Await(cluster[S1].TakeSnapshotAsync());
+        backup = cluster.BackUpStorage(S1);
+        Restore(nodes: 3, S1, isCopy: true);
+        cluster.Start().RunFor(Long);
+        foreach (var node in cluster.Nodes) cluster.Crash(node);
+
+        cluster.Restart(S1);
+        cluster.RunFor(Long);
+
+        Assert.Equal("a timer copied", GetNode(S1).ReadStale().State);
+    }
+
+    [Fact]
+    public void No_level_rises_before_all_peers_have_joined()
+    {
+        Restore(nodes: 3, S1);
+        var levels = new List<int>();
+
+        foreach (var node in cluster.Nodes)
+        {
+            cluster.SetStateMachine(node, new Diary(level: 2));
+            cluster.Restart(node);
+            cluster.RunFor(2 * Long);
+            levels.Add(cluster.GetState(S1).Configuration.Metadata.FeatureLevel);
+        }
+
+        Assert.Equal([1, 1, 2], levels);
+    }
+
+    [Theory]
+    [InlineData(2), InlineData(3)]
+    public void Service_begins_in_a_term_of_the_others_date_if_the_clock_of_the_first_node_is_behind(int runningNodes)
+    {
+        Restore(nodes: 3, S1, minTerm: 1);
+        cluster.AdvanceDate(TimeSpan.FromDays(2_030 * 365));
+        cluster.SetWallClockOffset(S1, TimeSpan.FromMinutes(-5));
+        var date = (ulong)cluster.GetWallClock(S2).ToUnixTimeMilliseconds();
+
+        foreach (var node in cluster.Nodes.Take(runningNodes)) cluster.Restart(node);
+
+        Assert.True(cluster.RunUntil(_ => !cluster.GetState(S1).IsServicePaused, 5 * Long));
+        Assert.InRange(cluster.GetState(S1).CurrentTerm.Value, date, date + 10_000);
+        Assert.Equal(cluster.GetState(S1).CurrentTerm, cluster.GetState(S1).Configuration.Metadata.RestoreTerm);
     }
 
     [Fact]
@@ -163,17 +211,21 @@ public sealed class RestoredClusterTests : IDisposable
             cluster.Await(GetNode(S1).ProposeStream("rows", applied => rows[(int)applied..].ToObservable()).ToTask());
     }
 
-    private static SimulatedCluster Create(int nodes, ClusterOrigin origin = ClusterOrigin.Bootstrapped, params NodeId[] joining) => new(
-        SimulatedClusterOptions.Create(nodes, seed: 1).WithStateMachine(new Diary()) with { Origin = origin, NewMembers = joining },
-        new HistoricalScheduler());
+    private static SimulatedCluster Create(
+        int nodes, ClusterOrigin origin = ClusterOrigin.Bootstrapped, ulong? minTerm = null, params NodeId[] joining)
+    {
+        var options = SimulatedClusterOptions.Create(nodes, seed: 1).WithStateMachine(new Diary());
+        var settings = options.Settings with { MinTerm = minTerm };
+        return new(options with { Origin = origin, NewMembers = joining, Settings = settings }, new HistoricalScheduler());
+    }
 
     private RaftNode<string, string, int> GetNode(NodeId node) => cluster.GetNode<string, string, int>(node);
 
     /// <summary>Replaces the cluster by blank nodes, of which one has the backup. None is started.</summary>
-    private void Restore(int nodes, NodeId node, bool isCopy = false)
+    private void Restore(int nodes, NodeId node, bool isCopy = false, ulong? minTerm = null)
     {
         cluster.Dispose();
-        cluster = Create(nodes, ClusterOrigin.Blank, joining: (int)node.Value > nodes ? [node] : []);
+        cluster = Create(nodes, ClusterOrigin.Blank, minTerm, joining: (int)node.Value > nodes ? [node] : []);
         var old = backup.State;
         var state = NewCluster.Create(old.Log, old.CurrentTerm, node, DateTimeOffset.UnixEpoch, isCopy, () => ++lastRandom);
         cluster.RestoreStorage(node, backup with { State = state });
@@ -201,11 +253,13 @@ public sealed class RestoredClusterTests : IDisposable
     }
 
     /// <summary>Notes all that happens. Its timer is due as soon as the state is restored.</summary>
-    private sealed class Diary : JsonStateMachine<string, string, int>
+    private sealed class Diary(int level = 1) : JsonStateMachine<string, string, int>
     {
         public const string SetTimer = "timer", Fire = "fired";
 
         public override string InitialState => "";
+
+        public override int MaxFeatureLevel => level;
 
         public override (string State, int Result) Apply(string state, string command, ApplyContext context)
         {

@@ -74,6 +74,18 @@ public sealed class BackupRestorerTests
         Assert.Equal(first + 60_000, NewCluster.GetFirstTerm(new(oldTerm), now.AddMinutes(1)).Value);
     }
 
+    [Fact]
+    public void Clock_that_is_a_little_behind_keeps_the_terms_near_the_date()
+    {
+        var old = new Term(1_800_000_000_000);
+        var now = DateTimeOffset.FromUnixTimeMilliseconds((long)old.Value).AddHours(-1);
+
+        var first = NewCluster.GetFirstTerm(old, now).Value;
+
+        Assert.InRange(first - old.Value, 100_000ul, 600_000ul);
+        Assert.Equal(first + 60, NewCluster.GetFirstTerm(old, now.AddMinutes(1)).Value);
+    }
+
     private static void Restore(SimulatedFileSystem files) =>
         new BackupRestorer(files, OldCluster.Name, OldCluster.S1, FileStorageOptions.MinSegmentBytes)
             .Restore(NewCluster.Create(Log, OldCluster.Term, OldCluster.S1, DateTimeOffset.UtcNow), [OldCluster.SnapshotBytes], () => { });

@@ -73,6 +73,7 @@ internal static class OldCluster
         var (log, info) = (engine.RecoveredState.Log, engine.RecoveredState.Metadata!.Info);
         var metadata = Metadata with { Identity = info.Cluster, Disks = NodeMap.Of((S1, info.Disk)), Removed = [] };
 
+        metadata = metadata with { RestoreTerm = log.Last.Term };
         Assert.NotEqual(Metadata.Identity, info.Cluster);
         Assert.True(engine.RecoveredState.CurrentTerm.Value > 1_000_000_000);
         Assert.Equal(SnapshotBytes, engine.ReadSnapshot(log.Snapshot, 0, SnapshotBytes.Length));

@@ -17,6 +17,9 @@ internal sealed record ServerStatus(NodeId Node, ulong Term, ulong Leader, bool 
     /// <summary>None while the node is blank.</summary>
     public ClusterIdentity Cluster { get; init; }
 
+    /// <inheritdoc cref="ClusterMetadata.RestoreTerm"/>
+    public Term RestoreTerm { get; init; }
+
     /// <summary>The number of nodes that the node knows: members, former members and listed peers.</summary>
     public uint KnownNodes { get; init; }
 

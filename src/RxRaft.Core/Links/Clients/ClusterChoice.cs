@@ -3,11 +3,11 @@ namespace RxRaft.Links;
 /// <summary>Decides which cluster is a client's own. Several can have the same name, and an address can pass from one to another.</summary>
 /// <remarks>
 /// An addition to §6.1. A client keeps the first cluster that it has chosen, because its leases, tokens and settings mean nothing in
-/// another one. It moves only to a cluster that a restore or recovery has made from the same data. That one waits for the old leases.
+/// another one. It moves only to a cluster that a later restore or recovery has made of its data. That one waits for the old leases.
 /// </remarks>
 /// <param name="Own">None until the client has chosen.</param>
-/// <param name="Former">The clusters that it has left. It never returns to them.</param>
-internal sealed record ClusterChoice(ClusterIdentity Own = default, Seq<ClusterIdentity> Former = default)
+/// <param name="RestoreTerm">That of its own cluster.</param>
+internal sealed record ClusterChoice(ClusterIdentity Own = default, Term RestoreTerm = default)
 {
     private bool IsMade => Own != ClusterIdentity.None;
 
@@ -16,11 +16,12 @@ internal sealed record ClusterChoice(ClusterIdentity Own = default, Seq<ClusterI
     /// <summary>Chooses the cluster at a majority of the configured addresses, and later follows a restore.</summary>
     public ClusterChoice Update(Seq<ClientLink> links)
     {
-        if (!IsMade) return this with { Own = FindMajority(links).IfNone(Own) };
+        if (!IsMade) return Choose(FindMajority(links));
 
-        return GetAnswers(links).Find(IsSuccessor).Case is ServerStatus successor && IsOutOfService(links)
-            ? new(successor.Cluster, Former.Add(Own))
-            : this;
+        // The term of its own cluster grows once, when that begins to serve.
+        var answers = GetAnswers(links);
+        var current = Choose(answers.Find(node => Includes(node) && node.RestoreTerm > RestoreTerm));
+        return current.Choose(answers.Find(node => node.CanServe && current.MayFollow(node) && IsOutOfService(links)));
     }
 
     /// <summary>Chooses the cluster with the most answers, after the other addresses have had their time.</summary>
@@ -30,7 +31,7 @@ internal sealed record ClusterChoice(ClusterIdentity Own = default, Seq<ClusterI
         if (IsMade) return this;
 
         var answers = GetAnswers(links).Keep(node => !IsTooSmall(node, links));
-        return this with { Own = answers.Find(node => answers.ForAll(other => Wins(node, other))).Map(node => node.Cluster).IfNone(Own) };
+        return Choose(answers.Find(node => answers.ForAll(other => Wins(node, other))));
 
         bool Wins(ServerStatus node, ServerStatus other) => node.Cluster == other.Cluster
             || Count(answers, node.Cluster) > Count(answers, other.Cluster)
@@ -38,8 +39,11 @@ internal sealed record ClusterChoice(ClusterIdentity Own = default, Seq<ClusterI
     }
 
     /// <summary>Returns a cluster that serves at most of the addresses instead of the client's own, and cannot be followed.</summary>
-    public Option<ClusterIdentity> FindReplacement(Seq<ClientLink> links) => FindMajority(links).Filter(cluster =>
-        cluster != Own && IsOutOfService(links) && GetAnswers(links).Exists(node => node.Cluster == cluster && node.CanServe));
+    /// <remarks>Never an earlier one of the same origin: a restart, which is the remedy, would take the process back to it.</remarks>
+    public Option<ClusterIdentity> FindReplacement(Seq<ClientLink> links) => FindMajority(links)
+        .Map(node => node.Cluster)
+        .Filter(cluster => !cluster.HasSameOrigin(Own) && IsOutOfService(links))
+        .Filter(cluster => GetAnswers(links).Exists(node => node.Cluster == cluster && node.CanServe));
 
     /// <summary>Says why the client does not use a node.</summary>
     public string Explain(ServerStatus node, Seq<ClientLink> links)
@@ -52,8 +56,10 @@ internal sealed record ClusterChoice(ClusterIdentity Own = default, Seq<ClusterI
                 ? $"{subject}, which has too few nodes for the Addresses of this client: correct this address, or remove the others"
                 : $"{subject}, but too few Addresses confirm it: if this lasts, other addresses lead to another cluster";
 
-        return MayFollow(node.Cluster)
-            ? $"{subject}, which has the same origin as {Own}: the client moves there when only that cluster serves"
+        if (MayFollow(node)) return $"{subject}, which was restored after {Own}: the client moves there when only that cluster serves";
+
+        return node.Cluster.HasSameOrigin(Own)
+            ? $"{subject}, but this client uses {Own}, which was restored later: stop that node, or restart this process to go back"
             : $"{subject}, but this client uses {Own}: correct the address, or restart this process if the cluster was founded anew";
     }
 
@@ -64,19 +70,20 @@ internal sealed record ClusterChoice(ClusterIdentity Own = default, Seq<ClusterI
 
     private static int Count(Seq<ServerStatus> answers, ClusterIdentity cluster) => answers.Filter(node => node.Cluster == cluster).Count;
 
-    private static Option<ClusterIdentity> FindMajority(Seq<ClientLink> links)
+    /// <returns>Any node of that cluster.</returns>
+    private static Option<ServerStatus> FindMajority(Seq<ClientLink> links)
     {
         var configured = GetConfigured(links);
         var answers = GetAnswers(configured);
-        return answers.Map(node => node.Cluster).Find(cluster => 2 * Count(answers, cluster) > configured.Count);
+        return answers.Find(node => 2 * Count(answers, node.Cluster) > configured.Count);
     }
 
     /// <summary>Whether most of the addresses cannot be those of this node's cluster.</summary>
     private static bool IsTooSmall(ServerStatus node, Seq<ClientLink> links) => 2L * node.KnownNodes < GetConfigured(links).Count;
 
-    private bool MayFollow(ClusterIdentity other) => other != Own && other.HasSameOrigin(Own) && !Former.Exists(left => left == other);
+    private ClusterChoice Choose(Option<ServerStatus> one) => one.Case is ServerStatus node ? new(node.Cluster, node.RestoreTerm) : this;
 
-    private bool IsSuccessor(ServerStatus node) => node.CanServe && MayFollow(node.Cluster);
+    private bool MayFollow(ServerStatus node) => node.Cluster.HasSameOrigin(Own) && node.RestoreTerm > RestoreTerm;
 
     /// <remarks>A cluster that only holds an election keeps its clients.</remarks>
     private bool IsOutOfService(Seq<ClientLink> links)

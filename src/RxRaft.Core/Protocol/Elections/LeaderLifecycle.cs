@@ -70,7 +70,7 @@ internal static class LeaderLifecycle
             : Replication.SendHeartbeats(state, leader with { StorageProgress = (state.DurableIndex, stallDuration) })
                 .Then(LeadershipTransfer.RetryTransfer).Then(Membership.AdvanceChange).Then(MetadataUpdates.UpdateIfIdle)
                 .Then(RestoredCluster.ConfirmIfJoined).Then(Upgrades.OnHeartbeat).Then(MemberAddresses.RecordIfIdle)
-                .Then(Availability.Assess).Then(LeaderPreference.TransferIfBetter);
+                .Then(Availability.Assess).Then(LeaderPreference.TransferIfBetter).Then(RestoredCluster.CorrectTerm);
     }
 
     /// <summary>Steps down because no quorum has answered for the maximum election timeout.</summary>

@@ -74,6 +74,19 @@ internal static class WallClocks
     /// <summary>Returns the cluster's clock as the Unix time in milliseconds; 0 without a clock, or before 1970.</summary>
     public static ulong GetUnixTime(NodeState state) => (ulong)Math.Max(0, state.Clock.GetWallClock(state.Now) - UnixEpoch);
 
+    /// <summary>Like <see cref="GetUnixTime"/>, but without an agreement it takes the latest clock instead of the earliest.</summary>
+    public static ulong GetLatestUnixTime(NodeState state)
+    {
+        if (state.Clock.IsAgreed) return GetUnixTime(state);
+
+        var start = state.Clock.Peers.Fold(GetOwnClock(state).Earliest, (latest, peer) => Durations.Max(latest, peer.Earliest));
+        return (ulong)Math.Max(0, ReplicatedClock.ToDate(start, state.Now) - UnixEpoch);
+    }
+
+    /// <summary>Whether the node knows the clocks of a quorum, which need not agree.</summary>
+    public static bool HasReadQuorum(NodeState state) =>
+        state.Configuration.GetQuorumValue(voter => voter == state.Self || state.Clock.Peers.ContainsKey(voter));
+
     /// <summary>Whether the first election or the first commands wait, because a reading that is under way may decide the date.</summary>
     public static bool AwaitsDate(NodeState state) => state.Now < state.Clock.WaitEnd && LacksReadings(state);
 

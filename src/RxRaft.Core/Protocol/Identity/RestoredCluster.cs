@@ -10,15 +10,28 @@ internal static class RestoredCluster
 {
     /// <summary>Ends the pause of the service if a majority of the listed voters has joined. Called with each heartbeat.</summary>
     public static Transition ConfirmIfJoined(NodeState state) =>
-        state.IsServicePaused && state.Role is Role.Leader leader && Membership.IsIdle(state, leader) && HasMajorityJoined(state)
-            ? EndPause(state, ClusterPauses.Service)
-            : state.ToTransition();
+        MayServe(state) && FindLaterTerm(state).IsNone ? EndPause(state, ClusterPauses.Service) : state.ToTransition();
+
+    /// <summary>Makes the leader step down into a later term before the service begins, if its term is behind the date.</summary>
+    /// <remarks>The first voter had only its own clock. If that is behind, its fencing tokens may be below the old ones.</remarks>
+    public static Transition CorrectTerm(NodeState state) =>
+        MayServe(state) && FindLaterTerm(state).Case is Term later ? Terms.AdoptTerm(state, state.Self, later) : state.ToTransition();
+
+    /// <summary>Returns the listed nodes that have not joined since a restore. Their programs are not known yet.</summary>
+    public static Set<Ascending<NodeId>, NodeId> FindAwaitedPeers(NodeState state)
+    {
+        var (members, metadata) = (state.Configuration.MemberSet, state.Configuration.Metadata);
+        if (metadata.RestoreIndex == LogIndex.Zero) return [];
+
+        return state.Identity.Discovery.ListedMembers.MemberSet.Filter(node => !members.Contains(node) && !metadata.Removed.Contains(node));
+    }
 
     /// <summary>Appends a configuration without the pause.</summary>
     /// <param name="state">A leader that may append a configuration.</param>
     public static Transition EndPause(NodeState state, ClusterPauses pause)
     {
         var metadata = state.Configuration.Metadata;
+        if (pause == ClusterPauses.Service) metadata = metadata with { RestoreTerm = state.CurrentTerm };       // it may be corrected now
         var ended = Membership.AppendConfiguration(state, state.Configuration, metadata with { Pauses = metadata.Pauses & ~pause });
         return state.LeaseEnd.IsNone && ended.State.LeaseEnd.IsSome
             ? ended.WithReason(new Reason.LeaseGained(state.Self, state.CurrentTerm))
@@ -30,6 +43,22 @@ internal static class RestoredCluster
     public static Transition UpdateAlarm(NodeState state) => state.IsServicePaused && state.IsVoter && !HasMajorityJoined(state)
         ? state.RaiseAlarm(AlarmKind.RestoreUnconfirmed, DescribeWait(state))
         : state.ClearAlarm(AlarmKind.RestoreUnconfirmed);
+
+    private static bool MayServe(NodeState state) =>
+        state.IsServicePaused && state.Role is Role.Leader leader && Membership.IsIdle(state, leader) && HasMajorityJoined(state)
+        && (!TakesTermFromDate(state) || WallClocks.HasReadQuorum(state));
+
+    private static bool TakesTermFromDate(NodeState state) => state.Settings.MinTerm > 0 && state.Clock.WallClockStart.IsSome;
+
+    /// <remarks>A term is behind by the age of its leadership and by one election anyway.</remarks>
+    private static Option<Term> FindLaterTerm(NodeState state)
+    {
+        if (!TakesTermFromDate(state)) return None;
+
+        var usualLag = state.Now - state.Preference.LeaderSince + 4 * SlowStorage.GetWriteRoundTimeout(state);
+        var date = WallClocks.GetLatestUnixTime(state);
+        return date > state.CurrentTerm.Value + (ulong)usualLag.TotalMilliseconds ? new Term(date) : None;
+    }
 
     private static bool HasMajorityJoined(NodeState state) =>
         state.Identity.Discovery.ListedMembers is { IsEmpty: false } listed && listed.GetQuorumValue(state.Configuration.IsVoter);

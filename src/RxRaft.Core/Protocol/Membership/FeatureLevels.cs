@@ -42,7 +42,7 @@ internal static class FeatureLevels
     {
         var metadata = state.Configuration.Metadata;
         var requested = Raise(state, metadata, GetLimit(state), part => !IsActive(state, part) && IsRequested(part));
-        if (requested == metadata) return metadata;
+        if (requested == metadata || state.IsServicePaused) return metadata;
 
         var oldest = FindOldestMembers(state);
         var isRefused = FindLimitingMembers(state).Exists(oldest.Contains) || FindFailedTrials(state).Exists(oldest.Contains);
@@ -88,7 +88,9 @@ internal static class FeatureLevels
     public static Seq<NodeInfo> GetKnownMembers(NodeState state) =>
         toSeq(state.Configuration.Members).Choose(member => state.FindInfo(member)).Strict();
 
-    private static bool IsHeld(NodeState state) => !FindLimitingMembers(state).IsEmpty;
+    /// <remarks>The first node of a restored cluster may be a canary, and must not shut the others out.</remarks>
+    private static bool IsHeld(NodeState state) =>
+        !FindLimitingMembers(state).IsEmpty || state.IsServicePaused || !RestoredCluster.FindAwaitedPeers(state).IsEmpty;
 
     private static bool IsActive(NodeState state, string part) => state.Configuration.Metadata.GetFeatureLevel(part) > 0;
 

@@ -53,6 +53,11 @@ internal static class UpgradeText
                 + (limiting.IsEmpty ? "the levels rise by themselves" : "the upgrade stays held");
         if (DescribeOldPrograms(state).Case is string problem) return $"Upgrade in progress: {problem}";
 
+        var couldRise = FeatureLevels.GetSupported(state).UpgradeCount > state.Configuration.Metadata.UpgradeCount;
+        if (couldRise && RestoredCluster.FindAwaitedPeers(state) is { IsEmpty: false } awaited)
+            return $"Upgrade held since the restore, for {TextFormat.Nodes(awaited)}: start such a node, take it out of Peers, "
+                + "or run 'rxraft finish-upgrade'";
+
         var target = limiting.IsEmpty ? FeatureLevels.GetAllowed(state) : FeatureLevels.GetSupported(state);
         if (target == state.Configuration.Metadata) return None;
 

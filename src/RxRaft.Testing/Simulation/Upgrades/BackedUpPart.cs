@@ -38,7 +38,11 @@ internal sealed class BackedUpPart
     /// <summary>Returns the state before the first of the <see cref="Entries"/>. Throws if this version cannot read it.</summary>
     public ReplicatedStateBuilder<TState, TResult> Restore<TState, TCommand, TResult>(IStateMachine<TState, TCommand, TResult> version)
     {
-        var state = ReplicatedState.CreateInitial(version) with { LastApplied = log.Snapshot.LastIncluded.Index };
+        var state = ReplicatedState.CreateInitial(version) with
+        {
+            LastApplied = log.Snapshot.LastIncluded.Index,
+            AwaitsRestore = log.Snapshot.Configuration.Metadata.RestoreIndex > LogIndex.Zero,
+        };
         if (snapshot.IsEmpty) return new(state) { Part = part };
 
         var (section, isOwn) = FindSection();

@@ -136,11 +136,23 @@ public sealed class ClusterChoiceTests
         AssertUnused($"this client uses {Restored}");
     }
 
+    [Fact]
+    public void Client_that_has_started_after_a_restore_neither_follows_the_old_cluster_nor_asks_for_a_restart()
+    {
+        run.Given(Answer(1, Restored), Answer(2, Restored), Lost(1), Lost(2));
+
+        run.Given(Answer(2, Production), Answer(3, Production));
+
+        AssertUnused("restored later");
+        Assert.True(run.State.Replacement.IsNone);
+    }
+
     private static LinkChanged Answer(long link, ClusterIdentity cluster, ulong leader = 1, uint knownNodes = 3)
     {
         var members = Seq<MemberAddress>(new(S1, "a"), new(S2, "b"), new(S3, "c"));
         var status = new ServerStatus(new((ulong)link), Term: cluster.Value, leader, IsReady: true, members);
-        return new(link, new LinkCondition.Open(status with { Cluster = cluster, KnownNodes = knownNodes }));
+        var restoreTerm = new Term(cluster == Restored ? 9ul : 0);
+        return new(link, new LinkCondition.Open(status with { Cluster = cluster, RestoreTerm = restoreTerm, KnownNodes = knownNodes }));
     }
 
     private void GivenOutage() => run.Given(Answer(1, Production), Answer(2, Production), Lost(1), Lost(2));

@@ -50,6 +50,8 @@ internal static class GeneratedMessages
                 Addresses = NodeMap.From(toSeq(voters).Map(id => (id, $"{id}:7000"))),
                 Pauses = (ClusterPauses)(removed.Count % 4),
                 RestoreIndex = new((ulong)removed.Count),
+                RestoreTerm  = new(2 * (ulong)removed.Count),
+                IsCopy       = removed.Count == 1,
                 AddressChanges = NodeMap.From(toSeq(removed).Map(id => (id, new AddressChange($"{id}:1", id.Value % 2 == 0 ? "" : "a:2")))),
             }));
 
