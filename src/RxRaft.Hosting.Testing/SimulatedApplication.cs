@@ -17,7 +17,6 @@ internal sealed class SimulatedApplication : IProcessEnvironment, IDisposable
     private readonly SimulatedLog log;
     private readonly IHost host;
     private IMeterFactory? meters;
-    private TimeSpan shutdownTimeout;
 
     /// <exception cref="NotSupportedException">The registration uses several clusters.</exception>
     public SimulatedApplication(
@@ -39,6 +38,9 @@ internal sealed class SimulatedApplication : IProcessEnvironment, IDisposable
 
     /// <summary>Whether the host has started, and is not stopping. A web server takes requests then.</summary>
     public bool IsServing { get; private set; }
+
+    /// <summary>That of its <see cref="HostOptions"/>.</summary>
+    public TimeSpan ShutdownTimeout { get; private set; }
 
     public SocketProcess Sockets { get; }
 
@@ -114,7 +116,7 @@ internal sealed class SimulatedApplication : IProcessEnvironment, IDisposable
     /// <summary>Turns off the host's own timeouts, because it would measure them in real time.</summary>
     private void ReplaceTimeouts(HostOptions options)
     {
-        shutdownTimeout = options.ShutdownTimeout;
+        ShutdownTimeout = options.ShutdownTimeout;
         options.ShutdownTimeout = Timeout.InfiniteTimeSpan;
         options.StartupTimeout = Timeout.InfiniteTimeSpan;
     }
@@ -130,7 +132,7 @@ internal sealed class SimulatedApplication : IProcessEnvironment, IDisposable
             await Task.Delay(Timeout.Infinite, stopping)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
             IsServing = false;
-            using var timeout = new CancellationTokenSource(shutdownTimeout, Process.Time);
+            using var timeout = new CancellationTokenSource(ShutdownTimeout, Process.Time);
             await host.StopAsync(timeout.Token);
         });
         await LogFailureAsync(() => ((IAsyncDisposable)host).DisposeAsync().AsTask());

@@ -47,6 +47,14 @@ internal sealed class Site : IDisposable
     /// <summary>When a process has last logged an exception; null if none has.</summary>
     public TimeSpan? LastErrorAt { get; private set; }
 
+    /// <summary>The nodes that have become the leader, oldest first.</summary>
+    public List<(SwarmProcess Node, TimeSpan At)> Elections { get; } = [];
+
+    /// <summary>By which factor the application has made the election timeouts longer; at least 1.</summary>
+    public double Slowness { get; private set; } = 1;
+
+    public bool HasFeatureLevelLimit => Members.Exists(node => node.RunningNode?.State.Settings.FeatureLevelLimit is not null);
+
     public ClientNetwork Network => SimulatedHosts.Of(Cluster).Network;
 
     public List<SwarmProcess> Deployed => Processes.FindAll(process => process.IsDeployed);
@@ -55,13 +63,18 @@ internal sealed class Site : IDisposable
 
     public SwarmProcess? Leader => Cluster.Leader.Case is NodeId leader ? Find($"{leader}") : null;
 
+    /// <summary>Whether a fault affects all processes. One that may last is left out: it must not keep the cluster from serving.</summary>
+    public bool HasSharedFault =>
+        Incidents.Exists(incident => incident is { IsActive: true, Target: null, Trouble: { CanLast: false, IsProcedure: false } });
+
     public static Site CreateProduction(Swarm swarm, bool hasSpareNode, Action<string>? trace)
     {
         var count = swarm.Definition.Nodes!.Count;
+        var mayDiverge = swarm.Definition.Troubles.Exists(trouble => trouble.Alarms.Contains(AlarmKind.StateDiverged));
         var options = SimulatedClusterOptions.Create(count, swarm.Seed) with
         {
             NewMembers = hasSpareNode ? [new((ulong)count + 1)] : [],
-            ChecksDeterminism = swarm.Seed % 8 == 1,        // it takes longer than all the rest
+            ChecksDeterminism = swarm.Seed % 8 == 1 && !mayDiverge,        // it takes longer than all the rest
         };
         return new(swarm, options, production: null, trace);
     }
@@ -70,6 +83,8 @@ internal sealed class Site : IDisposable
     /// <param name="swarm">Has other fakes than this site.</param>
     public Site CreateStaging(Swarm swarm, ulong seed) =>
         new(swarm, SimulatedClusterOptions.Create(nodes: 1, seed) with { ChecksDeterminism = false }, this, trace: null);
+
+    public bool Has(Trouble trouble) => Incidents.Exists(incident => incident.IsActive && incident.Trouble == trouble);
 
     public void Tick()
     {
@@ -100,9 +115,17 @@ internal sealed class Site : IDisposable
         else Story.AddDetail($"{line.Process} logs {Story.Format(error)}");
     }
 
+    private void OnElected(SimulationEvent.Stepped step)
+    {
+        Elections.Add((Find($"{step.Node}"), step.At));
+        Slowness = Math.Max(1, step.StateBefore.Settings.MaxElectionTimeout / ProtocolSettings.Default.MaxElectionTimeout);
+    }
+
     private void OnEvent(SimulationEvent happened)
     {
         if (happened is SimulationEvent.Logged { Exception: { } error } line) OnError(line, error);
+        if (happened is SimulationEvent.Stepped { Transition.State.Role: Role.Leader, StateBefore.Role: not Role.Leader } won)
+            OnElected(won);
         if (happened is not SimulationEvent.Stepped { Transition.State.Alarms: { IsEmpty: false } alarms } step) return;
 
         foreach (var alarm in alarms.Where(alarm => !step.StateBefore.HasAlarm(alarm.Kind)))

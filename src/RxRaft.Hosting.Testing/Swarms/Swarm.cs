@@ -157,6 +157,22 @@ public sealed class Swarm
         return Change(() => Definition.Goals.Add((new(rule, holds, describe), within)));
     }
 
+    /// <summary>Adds a rule of progress with a short limit. It also applies during the troubles, whenever the cluster must serve.</summary>
+    /// <remarks>
+    /// The time starts again when a trouble begins or ends, the operator acts, or the leader changes. It does not count without a healthy
+    /// majority, while a node is half working, as with a slow disk, or while a trouble of your own affects a node or has neither
+    /// <see cref="Trouble.Targets"/> nor <see cref="Trouble.CanLast"/>. The rule must allow for all other troubles of clients and fakes.
+    /// </remarks>
+    /// <param name="rule">Its name, such as <c>a free lock gets a holder</c>.</param>
+    /// <param name="holds">Called every 0.5 s of virtual time.</param>
+    /// <param name="within">For how long it may be false, in virtual time. Not negative.</param>
+    /// <param name="describe">Returns details for the report when the rule is broken; null for none.</param>
+    public Swarm Promptly(string rule, Func<bool> holds, TimeSpan within, Func<string>? describe = null)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(within, TimeSpan.Zero);
+        return Change(() => Definition.PromptGoals.Add((new(rule, holds, describe), within)));
+    }
+
     /// <summary>Adds a rule of honesty. If it is false for a minute, an alarm or a health check must say so within 15 s.</summary>
     /// <param name="rule">Its name, such as <c>mails are sent</c>.</param>
     /// <param name="holds">Called every 0.1 s of virtual time, once a majority and some clients are healed.</param>

@@ -20,6 +20,8 @@ internal sealed class SwarmDefinition : IDisposable
 
     public List<(Rule Rule, TimeSpan Limit)> Goals { get; } = [];
 
+    public List<(Rule Rule, TimeSpan Limit)> PromptGoals { get; } = [];
+
     public List<Promise> Promises { get; } = [];
 
     public Subject<TimeSpan> DataLosses { get; } = new();
@@ -49,9 +51,13 @@ internal sealed class SwarmDefinition : IDisposable
     }
 }
 
-/// <summary>Processes with the same services.</summary>
-internal sealed record ProcessGroup(int Count, Action<SwarmProcess, IServiceCollection> Register)
+/// <summary>Processes with the same services. Not a record: nodes and clients may have equal values, and are still two groups.</summary>
+internal sealed class ProcessGroup(int count, Action<SwarmProcess, IServiceCollection> register)
 {
+    public int Count => count;
+
+    public Action<SwarmProcess, IServiceCollection> Register => register;
+
     public static ProcessGroup Create(int count, Action<SwarmProcess, IServiceCollection> register)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(count, 1);

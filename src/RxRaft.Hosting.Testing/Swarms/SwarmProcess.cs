@@ -1,6 +1,8 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using RxRaft.Hosting;
+using RxRaft.Protocol;
 
 namespace RxRaft.Testing;
 
@@ -8,10 +10,15 @@ namespace RxRaft.Testing;
 /// <remarks>A supervisor starts it again a second after it has ended.</remarks>
 public sealed class SwarmProcess
 {
+    internal const string ReadinessCheck = "swarm-readiness";
+
     private static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>The supervisor kills a process whose shutdown takes longer. The default <c>ShutdownTimeout</c> of a host is 30 s.</summary>
     private static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(35);
+
+    /// <summary>Just below the default <c>ShutdownTimeout</c>. An application that has changed that is not judged.</summary>
+    private static readonly TimeSpan ShutdownLimit = TimeSpan.FromSeconds(27);
 
     private readonly Site site;
     private readonly SimulatedClient? client;
@@ -44,6 +51,9 @@ public sealed class SwarmProcess
 
     /// <summary>Whether it should work: no trouble affects it, and the operator has not stopped it. This asks no health check.</summary>
     public bool IsHealthy => IsEnabled && !site.Incidents.Exists(incident => incident.Affects(this));
+
+    /// <summary>The alarms that its node has at the moment. Empty for a client, and while the node does not run.</summary>
+    public IReadOnlyList<Alarm> Alarms => RunningNode is null ? [] : [.. Cluster.GetState(Node).Alarms];
 
     /// <summary>0 for a client.</summary>
     internal NodeId Node { get; }
@@ -89,20 +99,31 @@ public sealed class SwarmProcess
     /// <summary>Null for a client, and while the node does not run.</summary>
     internal RaftNode? RunningNode => IsNode ? Cluster.FindNode(Node) : null;
 
-    internal IEnumerable<Alarm> Alarms => RunningNode is null ? [] : Cluster.GetState(Node).Alarms;
+    internal SimulatedStorage Storage => Cluster.GetStorage(Node);
+
+    /// <summary>Zero while it runs.</summary>
+    internal TimeSpan Downtime => Cluster.Now - endedAt ?? TimeSpan.Zero;
 
     private SimulatedCluster Cluster => site.Cluster;
 
     private SimulatedApplication? Application =>
         !IsRunning ? null : client?.Application ?? ((SimulatedHost)Cluster.GetHost(Node)!).Application;
 
+    /// <summary>Kills it, if it runs. The supervisor starts it again. Call this only at the beginning or the end of a trouble.</summary>
+    public void Kill() => End(Cluster.Kill, Cluster.Kill);
+
     /// <summary>Returns the <see cref="Name"/>.</summary>
     public override string ToString() => Name;
+
+    internal bool Has(AlarmKind alarm) => RunningNode is not null && Cluster.GetState(Node).HasAlarm(alarm);
+
+    internal bool Has(Trouble trouble) =>
+        site.Incidents.Exists(incident => incident.IsActive && incident.Target == this && incident.Trouble == trouble);
 
     internal void Register(IServiceCollection services)
     {
         Group.Register(this, services);
-        services.AddSingleton(this).AddHealthChecks().AddRaft("swarm-readiness");
+        services.AddSingleton(this).AddHealthChecks().AddRaft(ReadinessCheck);
 
         // These logs contain durations in real time, which a seed does not repeat.
         services.AddLogging(logging => logging.AddFilter<SimulatedLog>("Microsoft.Extensions.Diagnostics.HealthChecks", LogLevel.None));
@@ -123,6 +144,7 @@ public sealed class SwarmProcess
 
     internal void Supervise()
     {
+        if (IsRunning && Cluster.Now - (killAt - GracePeriod) > ShutdownLimit) JudgeShutdown();
         if (Cluster.Now >= killAt) Kill();
         if (IsRunning) return;
 
@@ -159,8 +181,6 @@ public sealed class SwarmProcess
         Application!.Stop();
     }
 
-    internal void Kill() => End(Cluster.Kill, Cluster.Kill);
-
     internal void Crash() => End(Cluster.Crash, Cluster.Crash);
 
     /// <summary>Replaces a current pause, so zero ends it.</summary>
@@ -176,7 +196,21 @@ public sealed class SwarmProcess
 
     internal void Isolate() => Do(Cluster.Network.IsolateNode, Cluster.Isolate);
 
-    internal void Reconnect() => Do(Cluster.Network.ReconnectNode, Cluster.Reconnect);
+    /// <summary>Has no effect while an incident of <see cref="Troubles.Isolation"/> lasts.</summary>
+    internal void Reconnect()
+    {
+        if (!Has(Troubles.Isolation)) Do(Cluster.Network.ReconnectNode, Cluster.Reconnect);
+    }
+
+    /// <summary>A trouble of this process or of the application may delay a shutdown. Those of other machines may not.</summary>
+    private void JudgeShutdown()
+    {
+        if (Application!.ShutdownTimeout != new HostOptions().ShutdownTimeout) return;
+
+        var isExcused = site.Incidents.Exists(incident => incident.OverAt > Cluster.Now - GracePeriod && incident.Trouble != Troubles.Stop
+            && (incident.Target == this || incident is { Target: null, Trouble.IsProcedure: false }));
+        if (!isExcused) site.Story.Fail(SwarmJudge.Progress, "a shutdown ends", $"{Name} still runs after {Story.Format(ShutdownLimit)}");
+    }
 
     private void Start()
     {

@@ -11,6 +11,9 @@ internal sealed class SwarmRun : IDisposable
     private readonly SwarmCase test;
     private readonly ProgressJudge progress;
     private readonly HonestyJudge honesty;
+    private readonly PromptnessJudge promptness;
+    private readonly AlarmJudge alarms;
+    private readonly StatusJudge status;
     private readonly List<Site> sites;
     private string? mistake;        // an error in the test itself, which is thrown without a story
 
@@ -25,6 +28,9 @@ internal sealed class SwarmRun : IDisposable
         Rollout = new(this);
         progress = new(this);
         honesty = new(this);
+        promptness = new(this);
+        alarms = new(Site);
+        status = new(this);
     }
 
     public Site Site { get; }
@@ -60,7 +66,7 @@ internal sealed class SwarmRun : IDisposable
         }
         if (run.mistake is { } mistake && test.Omitted.IsEmpty) throw new InvalidOperationException(mistake);
 
-        var begun = run.Site.Incidents.ConvertAll(incident => incident.Plan);
+        var begun = run.Site.Incidents.Select(incident => incident.Plan).DistinctBy(planned => planned.Number).ToList();
         return new(run.Story, run.Schedule.Plan, begun, run.Now, run.Site.Cluster.EffectCount);
     }
 
@@ -126,6 +132,8 @@ internal sealed class SwarmRun : IDisposable
 
         var hasLastingTroubles = Schedule.HealMajority();
         Judge(hasLastingTroubles ? HonestyJudge.ReportLimit : MinJudgedTime);
+        if (Story.Failures is []) Schedule.Operate(Operator.RequireRoutineOfMajority);
+        if (Story.Failures is [] && Schedule.PlayExtras(TroublePhase.AfterJudgement)) Judge(MinJudgedTime);
 
         var hadAlarms = new Remedies(this).ApplyAll();
         if (hasLastingTroubles || hadAlarms)
@@ -138,6 +146,7 @@ internal sealed class SwarmRun : IDisposable
         mistake = FindRequestsWithoutProcess();     // before the idle end, which removes the callers
         honesty.RequireSilence();
         progress.RequireIdleLog();
+        if (Story.Failures is []) Schedule.Operate(Operator.RequireRoutineOfAll);
     }
 
     /// <summary>Watches for at least a duration, and then until each rule has held once more or has failed.</summary>
@@ -161,6 +170,9 @@ internal sealed class SwarmRun : IDisposable
         foreach (var site in sites) site.Tick();
         Site.Cluster.RunFor(TickInterval);
         CheckSafety(Site.Swarm.Definition.Invariants);
+        promptness.Tick();
+        alarms.Tick();
+        status.Tick();
         if (Story.Failures.Exists(failure => failure.Judge == SwarmJudge.Safety || failure.Rule == test.SoughtRule))
             throw new RunEndedException();
     }

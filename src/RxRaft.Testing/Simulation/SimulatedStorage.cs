@@ -14,6 +14,7 @@ internal sealed class SimulatedStorage(IScheduler scheduler, SeededRandom random
     private InMemorySnapshots snapshotStore = InMemorySnapshots.Empty;
     private bool isIncomingDropped;
     private Snapshot? damagedSnapshot;
+    private DateTimeOffset writeStart;
 
     /// <summary>Completes the writes. A process that can die without stopping its node sets its own.</summary>
     public IScheduler Scheduler { get; set; } = scheduler;
@@ -24,6 +25,21 @@ internal sealed class SimulatedStorage(IScheduler scheduler, SeededRandom random
 
     /// <summary>Whether the current snapshot is damaged, whether or not that has been found.</summary>
     public bool IsSnapshotDamaged => snapshotStore.Current.Snapshot == damagedSnapshot;
+
+    /// <summary>Whether the check in the background finds a damaged file of the log. Only a new disk ends that.</summary>
+    public bool IsLogDamaged { get; private set; }
+
+    /// <summary>Whether the node has been told that its current snapshot is damaged.</summary>
+    public bool HasFoundDamagedSnapshot => FoundDamage.Value.Snapshot.IsSome;
+
+    /// <summary>Whether the node's last own snapshot since its start has not fitted.</summary>
+    public bool HasRefusedSnapshot { get; private set; }
+
+    /// <summary>For how long the current write has been running; zero if there is none.</summary>
+    public TimeSpan CurrentWriteDuration => pendingWrite.IsSome ? Scheduler.Now - writeStart : TimeSpan.Zero;
+
+    /// <summary>The number of writes in a row since the node's start that have taken more than a second.</summary>
+    public int SlowWriteCount { get; private set; }
 
     /// <summary>The free space. It survives crashes.</summary>
     public BehaviorSubject<DiskSpace> Space { get; } = new(RxRaft.DiskSpace.Sufficient);
@@ -44,7 +60,8 @@ internal sealed class SimulatedStorage(IScheduler scheduler, SeededRandom random
     {
         DurableState  = recovered;
         snapshotStore = new InMemorySnapshots(new StoredSnapshot(recovered.Log.Snapshot, snapshot), None, None);
-        RemoveDamage();
+        IsLogDamaged  = false;
+        RemoveSnapshotDamage();
     }
 
     /// <summary>Damages the current snapshot, unless it has no bytes. The next read or start finds that.</summary>
@@ -53,10 +70,14 @@ internal sealed class SimulatedStorage(IScheduler scheduler, SeededRandom random
         if (snapshotStore.Current.Snapshot.Size > 0) damagedSnapshot = snapshotStore.Current.Snapshot;
     }
 
+    /// <summary>Damages a file of the log. Unlike a real node, this one could still start.</summary>
+    public void DamageLog() => IsLogDamaged = true;
+
     /// <summary>Reports the damage, if there is any, as the check in the background of a real storage does.</summary>
     public void CheckFiles()
     {
-        if (IsSnapshotDamaged) FoundDamage.OnNext(new((damagedSnapshot!.LastIncluded, CreateCorruptionException().Message), Log: None));
+        var snapshot = IsSnapshotDamaged ? Some((damagedSnapshot!.LastIncluded, CreateCorruptionException().Message)) : None;
+        FoundDamage.OnNext(new(snapshot, IsLogDamaged ? Some("A bit has flipped in the simulated log") : None));
     }
 
     /// <summary>Copies everything that is durable.</summary>
@@ -71,6 +92,7 @@ internal sealed class SimulatedStorage(IScheduler scheduler, SeededRandom random
     public IObservable<Unit> Persist(Effect.Persist change) => Observable.Create<Unit>(observer =>
     {
         pendingWrite = change;
+        writeStart = Scheduler.Now;
         return Scheduler.Schedule(DrawLatency(), () =>
         {
             if (pendingCrash.Case is (bool isWriteCompleted, Action crash))
@@ -80,6 +102,7 @@ internal sealed class SimulatedStorage(IScheduler scheduler, SeededRandom random
                 return;
             }
 
+            SlowWriteCount = CurrentWriteDuration > TimeSpan.FromSeconds(1) ? SlowWriteCount + 1 : 0;
             CompleteWrite();
             observer.OnNext(Unit.Default);
             observer.OnCompleted();
@@ -100,7 +123,8 @@ internal sealed class SimulatedStorage(IScheduler scheduler, SeededRandom random
         var snapshot = new Snapshot(last, configuration, bytes.Length);
         return Observable.Timer(DrawLatency(), Scheduler).Select(_ =>
         {
-            if (IsOutOfSpace()) throw CreateDiskFullException();
+            HasRefusedSnapshot = IsOutOfSpace();
+            if (HasRefusedSnapshot) throw CreateDiskFullException();
             snapshotStore = snapshotStore.Add(snapshot, bytes);
             return snapshot;
         });
@@ -127,6 +151,7 @@ internal sealed class SimulatedStorage(IScheduler scheduler, SeededRandom random
     {
         if (pendingWrite.IsSome && random.NextBool(0.5)) CompleteWrite();
         (pendingWrite, pendingCrash) = (None, None);
+        (HasRefusedSnapshot, SlowWriteCount) = (false, 0);
         snapshotStore = snapshotStore with { Incoming = None, Saved = None };
     }
 
@@ -147,10 +172,10 @@ internal sealed class SimulatedStorage(IScheduler scheduler, SeededRandom random
     public static bool IsCausedByDamage(Alarm alarm) =>
         alarm.Message.EndsWith(CreateCorruptionException().Message, StringComparison.Ordinal);
 
-    private void RemoveDamage()
+    private void RemoveSnapshotDamage()
     {
         damagedSnapshot = null;
-        FoundDamage.OnNext(DamagedFiles.Intact);
+        CheckFiles();
     }
 
     private void CompleteWrite()
@@ -158,6 +183,6 @@ internal sealed class SimulatedStorage(IScheduler scheduler, SeededRandom random
         snapshotStore = pendingWrite.Fold(snapshotStore, (store, change) => store.Apply(change));
         DurableState  = pendingWrite.Fold(DurableState, (durable, change) => durable.Apply(change));
         pendingWrite  = None;
-        if (damagedSnapshot is not null && !IsSnapshotDamaged) RemoveDamage();
+        if (damagedSnapshot is not null && !IsSnapshotDamaged) RemoveSnapshotDamage();
     }
 }

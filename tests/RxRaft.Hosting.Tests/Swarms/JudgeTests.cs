@@ -11,7 +11,7 @@ using static RxRaft.Hosting.Swarms.CounterSwarm;
 
 namespace RxRaft.Hosting.Swarms;
 
-/// <summary>Each rule of the three judges can fail.</summary>
+/// <summary>Each rule of the judges can fail.</summary>
 public sealed class JudgeTests
 {
     private static readonly Trouble Leak = MakeLasting(new("leak", _ => { }));
@@ -59,6 +59,14 @@ public sealed class JudgeTests
     [Fact]
     public void Work_that_waits_for_the_end_of_all_troubles_is_no_progress() => AssertBreaks(SwarmJudge.Progress, "dry", swarm =>
         swarm.WithCounter().With(Leak).Eventually("dry", () => IsCalm(swarm), within: 200 * Second));
+
+    [Fact]
+    public void Promptly_applies_from_the_start() => AssertBreaks(SwarmJudge.Progress, "soon", swarm =>
+        swarm.WithCounter().Promptly("soon", () => swarm.Now > 20 * Second, within: 5 * Second));
+
+    [Fact]
+    public void Promptly_does_not_count_an_outage() =>
+        Swarm.Run(seed: 1, swarm => swarm.WithCounter().With(Troubles.Outage).Promptly("calm", () => IsCalm(swarm), within: Second));
 
     [Fact]
     public void Eventually_must_keep_holding() => AssertBreaks(SwarmJudge.Progress, "goes on", swarm =>
@@ -139,6 +147,49 @@ public sealed class JudgeTests
         AssertBreaks(SwarmJudge.Honesty, "the remedy for WallClockDisagrees works", swarm =>
             swarm.WithCounter(nodes: 3).With(MakeLasting(Troubles.WrongClock with { Alarms = [] })));
 
+    [Fact]
+    public void Alarm_needs_its_cause() => AssertBreaks(SwarmJudge.Honesty, "LowDiskSpace has a cause", swarm =>
+        swarm.WithCounter().With(MakeLasting(new("false alarm", incident =>
+        {
+            SetDiskAlarm(incident, "The disk is full");
+            incident.OnEnd(() => SetDiskAlarm(incident, null));
+        })
+        {
+            Alarms = [AlarmKind.LowDiskSpace],
+        })));
+
+    [Fact]
+    public void Other_reports_do_not_stand_in_for_an_alarm() => AssertBreaks(SwarmJudge.Honesty, "LowDiskSpace is raised", swarm =>
+        swarm.WithCounter(nodes: 3).With(MakeLasting(new("silent shortage", incident =>
+        {
+            Faults.FillDisk(incident, DiskSpace.Low);
+            incident.OnTick = () => SetDiskAlarm(incident, null);
+        })
+        {
+            Targets = process => process.Name == "S1",
+        })));
+
+    [Theory]
+    [InlineData(true), InlineData(false)]
+    public void Readiness_status_and_can_stop_must_agree_with_the_troubles(bool areTooGood)
+    {
+        // The judge knows a partition by its name.
+        Trouble pretended = new(Troubles.Partition.Name, _ => { }) { Targets = process => process.Name == "S1" };
+        Trouble secret = new("secret", incident => incident.Cluster.Network.IsolateNode(new(1)));
+
+        var result = Swarm.Evaluate(seed: 1, swarm => swarm.WithCounter(nodes: 3).With(areTooGood ? MakeLasting(pretended) : secret));
+
+        var rules = result.Failures.Select(failure => failure.Rule);
+        Assert.All(["readiness is correct", "the status is correct", "can-stop is correct"], rule => Assert.Contains(rule, rules));
+    }
+
+    [Fact]
+    public void Shutdown_must_not_need_its_timeout() => AssertBreaks(SwarmJudge.Progress, "a shutdown ends", swarm =>
+        swarm.WithCounter(register: raft => raft.Services.AddHostedService<Endless>()).With(Troubles.FullRestart));
+
+    private static void SetDiskAlarm(Incident incident, string? message) =>
+        incident.Cluster[new(1)].Runtime.Report(new Input.AlarmChanged(AlarmKind.LowDiskSpace, Optional(message)));
+
     private static bool IsCalm(Swarm swarm) => !swarm.Incidents.Any(incident => incident.IsActive);
 
     private static void AddCheck(RaftBuilder raft, Func<string?> findProblem) => raft.Services.AddHealthChecks()
@@ -151,6 +202,11 @@ public sealed class JudgeTests
             await Task.Delay(25 * Second, time, stoppingToken);
             throw new IOException("broken");
         }
+    }
+
+    private sealed class Endless : BackgroundService
+    {
+        protected override Task ExecuteAsync(CancellationToken stoppingToken) => new TaskCompletionSource().Task;
     }
 
     private sealed class FailingLeader : ILeaderService

@@ -16,9 +16,10 @@ public sealed class TroubleTests
     public void Trouble_changes_the_run_of_a_correct_application_and_breaks_no_rule(string name)
     {
         var trouble = Troubles.All.Single(one => one.Name == name);
+        Trouble[] troubles = trouble == Troubles.Ambush ? [trouble with { Weight = 1 }, Troubles.MemberChange] : [trouble];
 
         var result = Swarm.Evaluate(seed: 1, swarm =>
-            swarm.WithCounter(nodes: 3).WithCounterClients(1).WithRequests(IncrementAsync).With(trouble));
+            swarm.WithCounter(nodes: 3).WithCounterClients(1).WithRequests(IncrementAsync).With(troubles));
 
         Assert.Empty(result.Failures);
         Assert.NotEqual(result.RepeatWithout(name).EffectCount, result.EffectCount);
@@ -42,6 +43,16 @@ public sealed class TroubleTests
     {
         var count = 0;
         swarm.WithCounter().With(Troubles.Burst).WithRequests(_ => ++count == 500 ? new TaskCompletionSource().Task : Task.CompletedTask);
+    });
+
+    [Fact]
+    public void Client_is_healed_although_the_nodes_have_the_same_count_and_registration() => Swarm.Run(seed: 1, swarm =>
+    {
+        Action<SwarmProcess, IServiceCollection> register = (process, services) =>
+            (process.IsNode ? services.AddRaft(_ => { }) : services.AddRaftClient(_ => { })).AddWorkers();
+        swarm.Without(Troubles.Default).WithNodes(1, register).WithClients(1, register)
+            .With(MakeLasting(new("plague", _ => { }) { Targets = process => !process.IsNode }))
+            .Eventually("the client is healed", () => swarm.Processes[1].IsHealthy, within: Second);
     });
 
     [Fact]

@@ -14,6 +14,9 @@ internal sealed class Cleaner(Shop shop, IServiceProvider services, Cleaner.Atte
     /// <summary>Work fails for 15 s in each of two sick processes, and its last failure counts for another 12 s.</summary>
     private static readonly TimeSpan MoveLimit = TimeSpan.FromSeconds(45);
 
+    /// <summary>A run must last 10 s longer than the one that has failed, which counts for up to two minutes.</summary>
+    private static readonly TimeSpan AlarmEndLimit = TimeSpan.FromSeconds(150);
+
     public static void AddTo(Shop shop)
     {
         var (store, attempts) = (shop.Store, new Attempts());
@@ -23,7 +26,16 @@ internal sealed class Cleaner(Shop shop, IServiceProvider services, Cleaner.Atte
             .Eventually("leader work runs", () => store.IsServed(Resource) || !store.CanBeServed(Resource) || Fails(), Shop.RecoveryLimit)
             .Eventually("leader work leaves a sick process", () => !Fails() || !CanMove(), MoveLimit)
             .HoldsOrIsReported("leader work that fails is reported", () => !Fails(), nameof(Cleaner))
-            .HoldsOrIsReported("leader work that does not end is reported", () => !store.Running.Any(IsOverdue), nameof(Cleaner));
+            .HoldsOrIsReported("leader work that does not end is reported", () => !store.Running.Any(IsOverdue), nameof(Cleaner))
+            .Eventually("LeaderWorkStuck ends with its cause", () => !shop.Swarm.Processes.Any(HasNeedlessAlarm), AlarmEndLimit)
+            .Eventually("leader work leaves a process where it hangs", () => !IsBlocked() || !CanMove(), Shop.RecoveryLimit);
+        shop.ExpectAlarm(AlarmKind.LeaderWorkStuck, "leader work that fails", Fails, promptSeconds: 25);
+        shop.ExpectPromptly("leader work runs", () => store.IsServed(Resource) || store.WasSick, seconds: 8 + shop.CleanupSeconds);
+
+        bool IsBlocked() => !store.IsServed(Resource) && !Fails() && !store.HangsUnnoticed(Resource);
+
+        bool HasNeedlessAlarm(SwarmProcess node) => node.IsHealthy && !store.Has(Sickness.Throws, node, Resource)
+            && node.Alarms.Any(alarm => alarm.Kind == AlarmKind.LeaderWorkStuck);
 
         // The guide says that a leader tries again at least every 10 s.
         bool Fails() => shop.Swarm.Now - attempts.FailedAt < TimeSpan.FromSeconds(12);
@@ -40,9 +52,12 @@ internal sealed class Cleaner(Shop shop, IServiceProvider services, Cleaner.Atte
         var job = new Job(shop, services, leadershipLost);
         try
         {
-            await shop.Store.RunAsync(new(job, Resource, (long)leadership.Term.Value, leadershipLost), maxStopSeconds: 0);
+            var work = new Work(job, Resource, (long)leadership.Term.Value, leadershipLost) { IsSupervised = true };
+            await shop.Store.RunAsync(work, maxStopSeconds: 0);
+            if (work.HasOverrun) attempts.FailedIn.Add(job.Process);
+            await shop.Store.CleanUpAsync(work);
         }
-        catch (StoreException)
+        catch (Exception failure) when (failure is StoreException or StoreTimeoutException)
         {
             attempts.FailedAt = shop.Swarm.Now;
             attempts.FailedIn.Add(job.Process);

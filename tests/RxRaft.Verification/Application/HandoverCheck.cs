@@ -20,12 +20,16 @@ internal sealed class HandoverCheck(Shop shop, Indexers indexers)
     public bool Check()
     {
         var recent = shop.FindRecent(CalmTime).ToList();
-        if (recent is [var incident] && before is var (starts, shares) && !shop.IsIdle)
+        if (recent is [var incident] && before is var (starts, shares) && !shop.IsIdle && !HasOperatorStopped(shares.Keys, incident))
             Problem = FindProblem(incident, indexers.Starts - starts, shares) ?? "";
         else
             before = recent is [] && indexers.IsBalanced && indexers.AreListsCurrent ? (indexers.Starts, indexers.Shares) : null;
         return Problem == "";
     }
+
+    /// <summary>The remedy of an alarm is no incident, but may restart the members.</summary>
+    private static bool HasOperatorStopped(IEnumerable<SwarmProcess> members, Incident incident) => members.Any(member =>
+        !member.IsHealthy && !(incident is { IsActive: true, Trouble.Targets: not null } && incident.Process == member));
 
     private string? FindProblem(Incident incident, int moves, Dictionary<SwarmProcess, int> shares)
     {

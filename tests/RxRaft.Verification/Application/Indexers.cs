@@ -14,7 +14,7 @@ internal sealed class Indexers
     private const string Group = "indexers";
 
     private readonly Shop shop;
-    private readonly string[] partitions;
+    private readonly string[] firstPartitions, nextPartitions;
     private readonly bool usesObservables;
     private readonly IEnumerable<Job> members;
     private readonly Dictionary<Job, IReadOnlyList<GroupMember>> seenMembers = [];
@@ -22,7 +22,8 @@ internal sealed class Indexers
     private Indexers(Shop shop)
     {
         this.shop = shop;
-        partitions = [.. Enumerable.Range(0, 1 + shop.Random.NextInt(9)).Select(number => $"partition {number}")];
+        firstPartitions = ChoosePartitions();
+        nextPartitions = shop.Random.NextBool(0.7) ? ChoosePartitions() : firstPartitions;
         usesObservables = shop.Random.NextBool(0.3);
 
         // Idle workers write nothing to the log, except those in a follower.
@@ -37,13 +38,20 @@ internal sealed class Indexers
     public Dictionary<SwarmProcess, int> Shares =>
         members.ToDictionary(job => job.Process, job => Store.Running.Count(work => work.Job == job));
 
-    public bool IsBalanced => Shares.Values is var shares && shares.Sum() == partitions.Length && shares.Max() - shares.Min() <= 1;
+    public bool IsBalanced => Shares.Values is var shares && shares.Sum() == Partitions.Length && shares.Max() - shares.Min() <= 1;
 
     public bool AreListsCurrent => members.All(SeesAllMembers);
 
     private Store Store => shop.Store;
 
-    private IEnumerable<string> Unserved => partitions.Where(partition => !Store.IsServed(partition));
+    /// <remarks>The last process is a client. No rule is judged in the middle of a rollout.</remarks>
+    private string[] Partitions => GetPartitions(shop.Swarm.Processes[^1]);
+
+    private IEnumerable<string> Unserved => Partitions.Where(partition => !Store.IsServed(partition));
+
+    private IEnumerable<string> Neglected => Unserved.Where(Store.CanBeServed);
+
+    private IEnumerable<Work> Overdue => Store.Overdue.Where(work => members.Contains(work.Job));
 
     public static void AddTo(Shop shop) => new Indexers(shop).AddRules();
 
@@ -51,24 +59,45 @@ internal sealed class Indexers
     {
         shop.Register((_, raft) => raft.AddWorkers());
         Store.AddTroubles();
-        Store.AddTroubles(partitions);
-
-        // Among fifty kinds of troubles, too few seeds would have those that move partitions.
-        if (shop.Random.NextBool(0.4))
-            shop.SetWeight(20, Troubles.Stop, Troubles.Kill, Troubles.Crash, Troubles.Isolation, Troubles.Partition);
+        Store.AddTroubles(firstPartitions);
 
         var handovers = new HandoverCheck(shop, this);
-        var neglected = Unserved.Where(Store.CanBeServed);
+        if (usesObservables || shop.CleanupSeconds == 0)
+            shop.Swarm.Always("a single change moves only what it must, in time", handovers.Check, () => handovers.Problem);
+
         var kind = usesObservables ? "observables" : "tasks";
         shop.Swarm
-            .Eventually($"{kind} serve all partitions", () => !neglected.Any(), Shop.RecoveryLimit,
-                () => $"Not {string.Join(", ", neglected)}")
+            .Eventually($"{kind} serve all partitions", () => !Neglected.Any(), Shop.RecoveryLimit,
+                () => $"Not {string.Join(", ", Neglected)}")
             .Eventually("members have equal shares", () => HasTroubles() || Unserved.Any() || IsBalanced, Shop.RecoveryLimit)
             .HoldsOrIsReported($"{kind} that do not run are reported", () => Unserved.All(Store.HangsUnnoticed) || !members.Any(), Group)
-            .Always("a single change moves only what it must, in time", handovers.Check, () => handovers.Problem);
+            .Eventually("PartitionsUnserved ends with its cause", () => !HasNeedlessAlarm(), TimeSpan.FromSeconds(150));
+        shop.ExpectSteady("partitions stay served", () => !Neglected.Any(), forSeconds: 8, withinSeconds: 120);
+        shop.ExpectPromptly("partitions pass on", () => !Unserved.Any() || shop.MayDelayLeases() || !HasHealthyMember(), seconds: 18);
+        shop.ExpectAlarm(AlarmKind.PartitionsUnserved, "work that fails or is stuck", IsAlarmDue, promptSeconds: 58);
+        shop.ExpectCheck("raft-workers", process => HasSickMember(process) ? false : null, withinSeconds: 16);
         shop.ExpectProgress("members see each other", members, job => !HasTroubles() && !SeesAllMembers(job));
         shop.ExpectProgress("healthy members join again", members, job => seenMembers.ContainsKey(job) && !SeesItself(job));
     }
+
+    private string[] ChoosePartitions() => [.. Enumerable.Range(0, 1 + shop.Random.NextInt(9)).Select(number => $"partition {number}")];
+
+    private string[] GetPartitions(SwarmProcess process) => process.HasNextRelease ? nextPartitions : firstPartitions;
+
+    private bool HasHealthyMember() => members.Any(job => job.Process.IsHealthy);
+
+    private bool IsAlarmDue() => HasHealthyMember() && Unserved.Any(partition => !Store.HangsUnnoticed(partition));
+
+    private bool HasNeedlessAlarm() => !Unserved.Any() && !Overdue.Any() && shop.Swarm.Processes
+        .Any(node => node.IsHealthy && node.Alarms.Any(alarm => alarm.Kind == AlarmKind.PartitionsUnserved));
+
+    private bool HasSickMember(SwarmProcess process) => members.Any(job => job.Process == process) && !shop.IsIdle
+        && (shop.IsCutOff(process) || Overdue.Any(work => work.Job.Process == process) || FailsAlone(process));
+
+    /// <summary>With other members, the partition would move on.</summary>
+    private bool FailsAlone(SwarmProcess process) =>
+        shop.Swarm.Processes.Count(shop.HasWork) == 1 && shop.FindRecent(TimeSpan.FromSeconds(15)).Count() == 1
+        && Store.Has(Sickness.Throws, process, Partitions[0]);
 
     private bool HasTroubles() => shop.FindRecent(TimeSpan.Zero).Any();
 
@@ -81,7 +110,7 @@ internal sealed class Indexers
     {
         if (job.IsStopping) return;
 
-        await using var group = job.Get<RaftWorkers>().Join(Group, partitions.Length, job.Process.Name);
+        await using var group = job.Get<RaftWorkers>().Join(Group, GetPartitions(job.Process).Length, job.Process.Name);
         using var watching = group.Members.Subscribe(list => seenMembers[job] = list);
         if (usesObservables)
         {
@@ -91,8 +120,14 @@ internal sealed class Indexers
         }
         else
         {
-            await group.RunWhileOwnerAsync((partition, stop) => Store.RunAsync(CreateWork(job, partition, stop)), end);
+            await group.RunWhileOwnerAsync((partition, stop) => RunAsync(CreateWork(job, partition, stop)), end);
         }
+    }
+
+    private async Task RunAsync(Work work)
+    {
+        await Store.RunAsync(work);
+        await Store.CleanUpAsync(work);
     }
 
     private IObservable<long> Observe(Work work) => Observable.Using(
@@ -102,6 +137,6 @@ internal sealed class Indexers
     private Work CreateWork(Job job, OwnedPartition partition, CancellationToken stop)
     {
         Starts++;
-        return new(job, partitions[partition.Number], partition.FencingToken, stop);
+        return new(job, GetPartitions(job.Process)[partition.Number], partition.FencingToken, stop) { IsSupervised = true };
     }
 }

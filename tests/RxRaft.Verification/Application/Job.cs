@@ -33,6 +33,21 @@ internal sealed class Job(Shop shop, IServiceProvider services, CancellationToke
         await Task.Delay(TimeSpan.FromSeconds(seconds), time, cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
+    /// <summary>Waits for a request, which must end within a time whatever the cluster does. Pauses of the process do not count.</summary>
+    public async Task<T> EndsWithinAsync<T>(double seconds, Task<T> request)
+    {
+        const double Step = 4;
+        var waited = 0.0;
+        using var watch = time.CreateTimer(OnStep, state: null, TimeSpan.FromSeconds(Step), TimeSpan.FromSeconds(Step));
+        return await request;
+
+        void OnStep(object? _)
+        {
+            if (!shop.Store.WasPaused(Process)) waited += Step;
+            shop.Swarm.Assert("requests end in time", waited <= seconds + Step, $"{Process} has waited {waited} s for a {typeof(T).Name}");
+        }
+    }
+
     /// <summary>Runs work with a token that is cancelled when the host stops, or the shop becomes idle.</summary>
     public async Task RunUntilIdleAsync(Func<CancellationToken, Task> work)
     {
@@ -62,7 +77,7 @@ internal sealed class Job(Shop shop, IServiceProvider services, CancellationToke
             {
                 await work(end);
             }
-            catch (Exception failure) when (failure is RaftRequestException or CommandStreamException or StoreException)
+            catch (Exception failure) when (IsAnnounced(failure))
             {
                 lastError = failure.Message;
             }
@@ -78,4 +93,7 @@ internal sealed class Job(Shop shop, IServiceProvider services, CancellationToke
     });
 
     public override string ToString() => lastError is null ? Process.Name : $"{Process} (last error: {lastError})";
+
+    private static bool IsAnnounced(Exception failure) =>
+        failure is RaftRequestException or CommandStreamException or StoreException or StoreTimeoutException;
 }

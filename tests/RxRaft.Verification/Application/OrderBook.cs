@@ -10,9 +10,15 @@ namespace RxRaft.Verification.Application;
 /// <param name="Reminders">The earliest first.</param>
 /// <param name="Mistake">The first command that should never have been applied; empty if there is none.</param>
 /// <param name="Poll">The time of a timer that sets itself to "now"; null if there is none.</param>
+/// <param name="IsCorrected">Whether the data fits <see cref="Release.CorrectedMigration"/>.</param>
 internal sealed record Book(
     long Count, ImmutableDictionary<long, long> Placed, ImmutableDictionary<string, long> Lines, ImmutableList<Reminder> Reminders,
-    Outbox<long> Mails, string Mistake, TimeSpan? Poll = null, long Polls = 0);
+    Outbox<long> Mails, string Mistake, TimeSpan? Poll = null, long Polls = 0, BookBugs Bugs = BookBugs.None, bool IsCorrected = false,
+    bool IsWrong = false);
+
+/// <summary>Mistakes of the application that its data turns on, so that all nodes make them.</summary>
+[Flags]
+internal enum BookBugs { None = 0, TimerLoops = 1, TimerThrows = 2, MarkSentThrows = 4 }
 
 internal sealed record Reminder(long Order, TimeSpan At, DateTimeOffset Date);
 
@@ -24,8 +30,9 @@ internal sealed record Reminder(long Order, TimeSpan At, DateTimeOffset Date);
 internal abstract record BookCommand
 {
     /// <summary>Returns the number of orders.</summary>
-    /// <param name="Polls">Whether <see cref="Book.Poll"/> runs from now on.</param>
-    public sealed record Place(long Order, bool HasMail, bool HasReminder, bool Polls) : BookCommand;
+    /// <param name="Bugs">Those that the book has from now on.</param>
+    /// <param name="Corrects">Whether it sets <see cref="Book.IsCorrected"/>.</param>
+    public sealed record Place(long Order, bool HasMail, bool HasReminder, BookBugs Bugs, bool Corrects) : BookCommand;
 
     /// <param name="Line">Counted from 0.</param>
     public sealed record Import(string File, long Line) : BookCommand;
@@ -38,24 +45,27 @@ internal abstract record BookCommand
 }
 
 /// <param name="NextReminder">The order whose timer is the next; 0 if there is none.</param>
-internal sealed record BookSummary(long Count, long NextReminder, string Mistake);
+/// <param name="OldestMail">The order whose mail has been in the outbox for longest; 0 if there is none.</param>
+internal sealed record BookSummary(long Count, long NextReminder, long OldestMail, string Mistake);
 
 /// <summary>The main state machine of the shop.</summary>
 /// <param name="usesDates">Whether its timers wait for dates instead of durations.</param>
 /// <param name="release">Null for the first one.</param>
-internal sealed class OrderBook(bool usesDates, Release? release) : JsonStateMachine<Book, BookCommand, long>
+/// <param name="fragile">Null in all other processes.</param>
+internal sealed class OrderBook(bool usesDates, Release? release, FragileNode? fragile) : JsonStateMachine<Book, BookCommand, long>
 {
     public static readonly RaftQuery<Book, BookSummary> Summary =
-        new("summary", book => new(book.Count, book.Reminders.FirstOrDefault()?.Order ?? 0, book.Mistake));
+        new("summary", book => new(
+            book.Count, book.Reminders.FirstOrDefault()?.Order ?? 0, book.Mails.Items.FirstOrDefault()?.Value ?? 0, book.Mistake));
 
     private static readonly TimeSpan ReminderDelay = TimeSpan.FromSeconds(5);
 
     public override Book InitialState => new(0, [], [], [], new("mails"), "");
 
-    public override int MaxFeatureLevel => release is Release.NewLevel or Release.ThrowingMigration ? 2 : 1;
+    public override int MaxFeatureLevel => release is Release.NewLevel or Release.ThrowingMigration or Release.CorrectedMigration ? 2 : 1;
 
     /// <remarks>The migration that throws works for an empty state, so that only real data shows its mistake.</remarks>
-    public override Book UpgradeState(Book book, int featureLevel) => release == Release.ThrowingMigration && book.Count > 0
+    public override Book UpgradeState(Book book, int featureLevel) => book.Count > 0 && !CanMigrate(book)
         ? throw new ArgumentException("An item with the same key has already been added")
         : book with { Lines = book.Lines.SetItem("migrated", featureLevel) };
 
@@ -64,9 +74,13 @@ internal sealed class OrderBook(bool usesDates, Release? release) : JsonStateMac
 
     public override (Book State, long Result) Apply(Book book, BookCommand command, ApplyContext context)
     {
+        if (fragile is { IsOutOfMemory: true }) throw new InsufficientMemoryException();
+
         var next = command switch
         {
-            BookCommand.Place place => Place(book, place, context),
+            BookCommand.Remind when book.Bugs.HasFlag(BookBugs.TimerThrows) => throw new InvalidOperationException("No such order"),
+            BookCommand.MarkSent when book.Bugs.HasFlag(BookBugs.MarkSentThrows) => throw new InvalidOperationException("No such mail"),
+            BookCommand.Place place => Place(book, place, context) with { IsWrong = fragile is { Miscalculates: true } },
             BookCommand.Import(var file, var line) when line == book.Lines.GetValueOrDefault(file) =>
                 book with { Lines = book.Lines.SetItem(file, line + 1) },
             BookCommand.Import => Complain(book, $"{command} is out of order"),
@@ -77,6 +91,8 @@ internal sealed class OrderBook(bool usesDates, Release? release) : JsonStateMac
         };
         return (next, next.Count);
     }
+
+    private bool CanMigrate(Book book) => release == Release.CorrectedMigration ? book.IsCorrected : release != Release.ThrowingMigration;
 
     private Option<Timer<BookCommand>> GetNextReminder(Book book) => book.Reminders.FirstOrDefault() switch
     {
@@ -94,13 +110,17 @@ internal sealed class OrderBook(bool usesDates, Release? release) : JsonStateMac
         if ((mask & bit) != 0) book = Complain(book, $"order {place.Order} is applied twice");
 
         var reminder = new Reminder(place.Order, context.ElapsedTime + ReminderDelay, context.WallClock + ReminderDelay);
+        var receiver = MailServers.GetReceiver(place.Order);
+        var customer = group % 2 == 0 ? $"{group} at {receiver}" : null;
         return book with
         {
             Count = book.Count + 1,
-            Poll = place.Polls ? book.Poll ?? context.ElapsedTime : null,
+            Bugs = place.Bugs,
+            IsCorrected = book.IsCorrected || place.Corrects,
+            Poll = place.Bugs.HasFlag(BookBugs.TimerLoops) ? book.Poll ?? context.ElapsedTime : null,
             Placed = book.Placed.SetItem(group, mask | bit),
             Reminders = place.HasReminder ? book.Reminders.Add(reminder) : book.Reminders,
-            Mails = place.HasMail ? book.Mails.Add(place.Order, context, receiver: MailServers.GetReceiver(place.Order)) : book.Mails,
+            Mails = place.HasMail ? book.Mails.Add(place.Order, context, group: customer, receiver: receiver) : book.Mails,
         };
     }
 

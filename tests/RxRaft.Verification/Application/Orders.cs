@@ -1,49 +1,57 @@
-using System.Collections.Generic;
 using System.Linq;
-using System.Reactive.Concurrency;
-using System.Reactive.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
 using RxRaft.Hosting;
-using Change = RxRaft.FeedItem<RxRaft.Verification.Application.Book, RxRaft.Verification.Application.BookCommand, long>;
 using IBookClient = RxRaft.IRaftClient<RxRaft.Verification.Application.Book, RxRaft.Verification.Application.BookCommand, long>;
 
 namespace RxRaft.Verification.Application;
 
-/// <summary>The users of the main state machine: requests with or without keys, reads, timers, named streams and the feed.</summary>
+/// <summary>The users of the order book: requests with or without keys, reads, timers and mails.</summary>
 internal sealed class Orders
 {
+    /// <summary>The pause before the next attempt grows to a minute, and one that hangs takes another.</summary>
+    private static readonly TimeSpan OutboxRetryLimit = TimeSpan.FromSeconds(140);
+
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(10);
+
     private readonly Shop shop;
     private readonly Acknowledgements counts;
     private readonly MailServers mails;
+    private readonly FragileNode fragile;
     private readonly OrderBook first, next;
-    private readonly bool usesKeys, usesTimers, usesDates, usesMails;
+    private readonly bool isPart, usesKeys, usesTimers, usesDates, usesMails;
+    private readonly Backlog reminders = new(), outbox = new();
     private long lastOrder;
-    private bool hasTimerLoop;
-    private (long Order, TimeSpan Since, TimeSpan Until) nextReminder;
+    private BookBugs bugs, pastBugs;
+    private TimeSpan? markSentMendedAt;
+    private bool correctsData;
 
     public Orders(Shop shop)
     {
         this.shop = shop;
         counts = new(shop, "acknowledged commands stay");
         mails = new(shop);
+        fragile = new(shop);
+        fragile.AddRules(IsIn);
+        isPart = shop.Release is not (Release.FirstStateMachine or Release.MainBesideParts) && shop.Random.NextBool(0.25);
         usesKeys = shop.Random.NextBool(0.4);
-        usesTimers = shop.Random.NextBool(0.5);
+        usesTimers = shop.Random.NextBool(0.6);
         usesDates = shop.Random.NextBool(0.4);
-        usesMails = shop.Random.NextBool(0.5);
-        (first, next) = (new(usesDates, release: null), new(usesDates, shop.Release));
+        usesMails = shop.Random.NextBool(0.6);
+        (first, next) = (new(usesDates, release: null, fragile: null), new(usesDates, shop.Release, fragile: null));
 
         shop.Swarm.WithRequests(PlaceAsync, at: IsIn);
-        shop.ExpectProgress("reads are answered", AddJob(3, ReadAsync), job => job.HasWaitedFor(10));
-        if (shop.Random.NextBool(0.3)) shop.ExpectProgress("streams continue", AddJob(1, ImportAsync), job => job.HasWaitedFor(10));
-        if (shop.Random.NextBool(0.3)) shop.ExpectProgress("feeds continue", AddJob(1, FollowAsync), job => job.HasWaitedFor(10));
-        if (usesMails) mails.AddRules(() => IsDeployed);
-        var timerLoop = new Trouble("timer sets itself to now", BeginTimerLoop) { CanLast = true, Alarms = [AlarmKind.TimerStuck] };
-        if (usesTimers)
-            shop.Swarm.With(timerLoop).Eventually("timers fire", AreTimersOnTime, Shop.RecoveryLimit)
-                .HoldsOrIsReported("a late timer is reported", AreTimersOnTime, subject: "timer");
+        var readers = shop.AddJob(IsIn, job => job.RepeatAsync(3, end => ReadAsync(job, end)));
+        shop.ExpectProgress("reads are answered", readers, job => job.HasWaitedFor(10), promptSeconds: 14);
+        Subscriptions.AddTo(shop, counts, IsIn);
+        if (usesMails) AddMailRules();
+        if (usesTimers) AddTimerRules();
     }
+
+    /// <summary>Only an order can end a bug or correct the data.</summary>
+    private bool IsQuiet =>
+        shop.IsQuiet && pastBugs == BookBugs.None && !fragile.HasMiscalculated && shop.Release != Release.CorrectedMigration;
 
     private bool IsDeployed => shop.Swarm.Processes.Any(process => process.IsRunning && IsIn(process));
 
@@ -53,27 +61,66 @@ internal sealed class Orders
 
     public RaftClusterBuilder AddRaft(SwarmProcess process, IServiceCollection services, Action<RaftOptions> configure)
     {
-        var book = process.HasNextRelease ? next : first;
-        if (!process.IsNode) return services.AddRaftClient(_ => { }, book);
+        var book = FragileNode.Is(process) ? new(usesDates, process.HasNextRelease ? shop.Release : null, fragile)
+            : process.HasNextRelease ? next
+            : first;
+        var part = new RaftPart<Book, BookCommand, long>("orders", book, OrderBook.Summary);
+        services.AddSingleton(mails);
+        return (process.IsNode, isPart) switch
+        {
+            (false, false) => services.AddRaftClient(_ => { }, book),
+            (false, true) => services.AddRaftClient(_ => { }).AddPart(part),
+            (true, false) => services.AddRaft(configure, book).ServeClients(OrderBook.Summary)
+                .AddOutbox<long, MailServers.Sender>(state => state.Mails, key => new BookCommand.MarkSent(key)),
+            (true, true) => services.AddRaft(configure).AddPart(part, orders => orders
+                .AddOutbox<long, MailServers.Sender>(state => state.Mails, key => new BookCommand.MarkSent(key))),
+        };
+    }
 
-        return services.AddSingleton(mails).AddRaft(configure, book).ServeClients(OrderBook.Summary)
-            .AddOutbox<long, MailServers.Sender>(state => state.Mails, key => new BookCommand.MarkSent(key));
+    private void AddMailRules()
+    {
+        AddBug("done command throws", BookBugs.MarkSentThrows, AlarmKind.OutboxStuck);
+
+        // A mail waits until the one before it in its group is removed, and that is tried again after up to a minute.
+        mails.AddRules(() => IsDeployed && !Has(BookBugs.MarkSentThrows) && !(shop.Swarm.Now - markSentMendedAt < OutboxRetryLimit / 2));
+        shop.Swarm.Eventually("the outbox empties", () => !IsLate() || mails.IsFailing || Has(BookBugs.MarkSentThrows), OutboxRetryLimit);
+        shop.ExpectAlarm(AlarmKind.OutboxStuck, "an old mail", IsOld, promptSeconds: 10);
+        shop.Swarm.AlwaysInCopy("a copy with mails raises OutboxPaused", () => !IsLate() || shop.HasAlarm(AlarmKind.OutboxPaused));
+
+        bool IsLate() => IsDeployed && outbox.Age > MaxDelay;
+
+        bool IsOld() => IsDeployed && outbox.Age > TimeSpan.FromMinutes(1) && !MayHaveWrongDate();
+    }
+
+    private void AddTimerRules()
+    {
+        AddBug("timer sets itself to now", BookBugs.TimerLoops, AlarmKind.TimerStuck);
+        AddBug("timer throws", BookBugs.TimerThrows, AlarmKind.TimerStuck);
+        shop.Swarm.Eventually("timers fire", () => AreTimersOnTime() || Has(BookBugs.TimerThrows), Shop.RecoveryLimit)
+            .HoldsOrIsReported("a late timer is reported", AreTimersOnTime, subject: "timer");
+        shop.ExpectAlarm(AlarmKind.TimerStuck, "a loop", () => IsDeployed && Has(BookBugs.TimerLoops), promptSeconds: 20);
+        shop.ExpectAlarm(AlarmKind.TimerStuck, "a late timer", () => !AreTimersOnTime(), promptSeconds: 15);
+        shop.ExpectPromptly("timers fire", () => AreTimersOnTime() || Has(BookBugs.TimerThrows), seconds: 20);
     }
 
     /// <remarks>The next order carries the change into the state.</remarks>
-    private void BeginTimerLoop(Incident incident)
+    private void AddBug(string name, BookBugs bug, AlarmKind alarm)
     {
-        hasTimerLoop = true;
-        incident.OnEnd(() => hasTimerLoop = false);
+        shop.Add(new Trouble(name, Begin) { CanLast = true, Weight = 1.5, Alarms = [alarm] });
+
+        void Begin(Incident incident)
+        {
+            bugs |= bug;
+            pastBugs |= bug;
+            incident.OnEnd(() => bugs &= ~bug);
+            if (bug == BookBugs.MarkSentThrows) incident.OnEnd(() => markSentMendedAt = shop.Swarm.Now);
+        }
     }
 
-    private IEnumerable<Job> AddJob(double pauseSeconds, Func<Job, CancellationToken, Task> work) =>
-        shop.AddJob(IsIn, job => job.RepeatAsync(pauseSeconds, end => work(job, end)));
+    private bool Has(BookBugs bug) => bugs.HasFlag(bug);
 
     /// <remarks>Dates need a majority of correct clocks. With one that is far ahead, a timer is set for the next day.</remarks>
-    private bool AreTimersOnTime() =>
-        nextReminder.Order == 0 || nextReminder.Until - nextReminder.Since < TimeSpan.FromSeconds(10) || !IsDeployed
-        || (usesDates && MayHaveWrongDate());
+    private bool AreTimersOnTime() => reminders.Age < MaxDelay || !IsDeployed || (usesDates && MayHaveWrongDate());
 
     private bool MayHaveWrongDate()
     {
@@ -84,11 +131,19 @@ internal sealed class Orders
     private async Task PlaceAsync(IServiceProvider services)
     {
         var client = services.GetRequiredService<IBookClient>();
+        if (IsQuiet)
+        {
+            await client.ReadAsync(OrderBook.Summary);
+            return;
+        }
+
         var order = ++lastOrder;
+        correctsData |= shop.Release == Release.CorrectedMigration && shop.HasAlarm(AlarmKind.UpgradeFailed);
         var command = new BookCommand.Place(
-            order, HasMail: usesMails && order % 11 == 1, HasReminder: usesTimers && order % 13 == 1, Polls: hasTimerLoop);
+            order, HasMail: usesMails && order % 7 == 1, HasReminder: usesTimers && order % 13 == 1, bugs, correctsData);
         var call = counts.Begin();
-        var count = usesKeys && order % 5 == 0 ? await PlaceTwiceAsync(client, command) : await client.ProposeAsync(command);
+        var count = usesKeys && order % 5 == 0 ? await PlaceTwiceAsync(client, command)
+            : await new Job(shop, services, CancellationToken.None).EndsWithinAsync(10, client.ProposeAsync(command));
         if (counts.OnResult(call, count) && command.HasMail) mails.Expect(order);
     }
 
@@ -109,40 +164,27 @@ internal sealed class Orders
     private async Task ReadAsync(Job job, CancellationToken end)
     {
         var call = counts.Begin();
-        var summary = await job.Get<IBookClient>().ReadAsync(OrderBook.Summary, end);
+        var summary = await job.EndsWithinAsync(10, job.Get<IBookClient>().ReadAsync(OrderBook.Summary, end));
         var now = job.ServedAt = shop.Swarm.Now;
         counts.OnRead(call, summary.Count);
         shop.Swarm.Assert("commands are applied once, in order and not early", summary.Mistake == "", summary.Mistake);
-        nextReminder = (summary.NextReminder, summary.NextReminder == nextReminder.Order ? nextReminder.Since : now, now);
+        reminders.Observe(summary.NextReminder, now);
+        outbox.Observe(summary.OldestMail, now);
     }
 
-    private Task ImportAsync(Job job, CancellationToken end)
+    /// <summary>Measures for how long reads have shown the same order at the head of a queue.</summary>
+    private sealed class Backlog
     {
-        var file = $"{job.Process}.csv";
-        var ticks = Observable.Interval(TimeSpan.FromSeconds(2), job.Get<IScheduler>());
-        return job.Get<IBookClient>()
-            .ProposeStream(file, applied => ticks.Select(BookCommand (tick) => new BookCommand.Import(file, applied + tick)))
-            .ForEachAsync(_ => job.ServedAt = shop.Swarm.Now, end);
-    }
+        private long head;
+        private TimeSpan since;
 
-    private Task FollowAsync(Job job, CancellationToken end)
-    {
-        var count = 0L;
-        var goal = counts.Highest;
-        return job.Get<IBookClient>().Changes().ForEachAsync(OnChange, end);
+        public TimeSpan Age { get; private set; }
 
-        void OnChange(Change change)
+        /// <param name="order">0 if the queue is empty.</param>
+        public void Observe(long order, TimeSpan now)
         {
-            if (change is Change.Reset reset) count = reset.State.Count;
-            if (change is Change.Applied applied)
-            {
-                if (applied.Command is BookCommand.Place) count++;
-                shop.Swarm.Assert("the feed has each command once", applied.Result == count, $"{job}: {applied.Result} is not {count}");
-            }
-            if (count < Math.Min(goal, counts.Highest)) return;
-
-            job.ServedAt = shop.Swarm.Now;
-            goal = counts.Highest;
+            if (order != head || order == 0) (head, since) = (order, now);
+            Age = now - since;
         }
     }
 }

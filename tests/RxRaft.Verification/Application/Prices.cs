@@ -2,6 +2,7 @@ using System.Collections.Generic;
 using System.Linq;
 using System.Threading;
 using System.Threading.Tasks;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using RxRaft.Hosting;
@@ -11,7 +12,7 @@ namespace RxRaft.Verification.Application;
 /// <summary>Settings, as in guides/settings.md. The processes count one up with compare-and-set, and others may get a typo.</summary>
 internal sealed class Prices(Shop shop)
 {
-    private const string Valid = "1000", Invalid = "1,000";
+    private const string Valid = "1000", Invalid = "1,000", OfferKey = "Prices:Offer";
 
     /// <summary>All processes have options with the first key, and only clients have options with the second.</summary>
     private const string SharedKey = "Limits:MaxItems", ClientKey = "Quotas:MaxItems";
@@ -33,9 +34,10 @@ internal sealed class Prices(Shop shop)
             if (!process.IsNode) raft.Services.AddOptions<LimitOptions>(ClientKey).BindConfiguration("Quotas");
         });
         shop.AddJob(shop.HasWork, job => job.RepeatAsync(shop.Random.NextBetween(4, 12), end => ChangeAsync(job, end)));
-        shop.ExpectProgress("settings arrive", shop.AddJob(_ => true, ReadAsync), job => job.HasWaitedFor(5));
+        shop.ExpectProgress("settings arrive", shop.AddJob(_ => true, ReadAsync), job => job.HasWaitedFor(5), promptSeconds: 14);
+        shop.ExpectCheck("raft-settings", process => shop.IsCutOff(process) ? false : null, withinSeconds: 16);
+        shop.Add(new Trouble("invalid setting", MakeTypo) { CanLast = true, Weight = 5 });
         shop.Swarm
-            .With(new Trouble("invalid setting", MakeTypo) { CanLast = true, Weight = 3 })
             .HoldsOrIsReported("an invalid setting is reported", () => shop.Swarm.Now - invalidAt > TimeSpan.FromSeconds(13), "settings");
     }
 
@@ -54,6 +56,8 @@ internal sealed class Prices(Shop shop)
         for (; !job.Stopping.IsCancellationRequested; await job.WaitAsync(1, job.Stopping))
         {
             Check(job, prices.CurrentValue);
+            var isCurrent = prices.CurrentValue.Offer == job.Get<IConfiguration>()[OfferKey];
+            shop.Swarm.Assert("options follow a removal", isCurrent, job.Process.Name);
             var limits = job.Get<IOptionsMonitor<LimitOptions>>();
             GC.KeepAlive((limits.CurrentValue, limits.Get(ClientKey)));
         }
@@ -77,7 +81,9 @@ internal sealed class Prices(Shop shop)
         var next = long.Parse(price ?? "0") + 1;
         var call = changes.Begin();
         var change = new SettingsChange().If("Prices:Price", price).Set("Prices:Price", $"{next}").Set("Prices:Copy", $"{next}");
-        if (await settings.ChangeAsync(change, end)) changes.OnResult(call, next);
+        if (!shop.IsQuiet && await settings.ChangeAsync(change, end)) changes.OnResult(call, next);
+        if (!shop.IsQuiet && next % 8 == 0) await settings.SetAsync(OfferKey, "sale", end);
+        if (!shop.IsQuiet && next % 8 == 1) await settings.ChangeAsync(new SettingsChange().Remove(OfferKey), end);
 
         shop.Swarm.Assert("a value that the nodes reject is refused", stored.GetValueOrDefault(SharedKey) != Invalid);
         var hasClient = shop.Swarm.Processes.Any(process => process is { IsNode: false, IsHealthy: true });
@@ -98,12 +104,14 @@ internal sealed class Prices(Shop shop)
         }
     }
 
-    /// <summary>Two settings that always change together.</summary>
+    /// <summary>Two settings that always change together, and one that comes and goes.</summary>
     internal sealed class PriceOptions
     {
         public long Price { get; set; }
 
         public long Copy { get; set; }
+
+        public string? Offer { get; set; }
     }
 
     internal sealed class LimitOptions

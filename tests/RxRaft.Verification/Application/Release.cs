@@ -1,7 +1,7 @@
 namespace RxRaft.Verification.Application;
 
 /// <summary>What the next release of the shop changes.</summary>
-internal enum Release { NewLevel, ThrowingMigration, NewLevelOfPart, NewPart, FirstStateMachine, MainBesideParts }
+internal enum Release { NewLevel, ThrowingMigration, CorrectedMigration, NewLevelOfPart, NewPart, FirstStateMachine, MainBesideParts }
 
 internal static class ReleaseTroubles
 {
@@ -10,6 +10,7 @@ internal static class ReleaseTroubles
     {
         Release.NewLevel => Deploy("a new feature level"),
         Release.ThrowingMigration => Deploy("a migration that throws", AlarmKind.UpgradeFailed),
+        Release.CorrectedMigration => Deploy("a migration that needs corrected data", AlarmKind.UpgradeFailed),
         Release.NewLevelOfPart => Deploy("a new level of a part"),
         Release.NewPart => [.. Deploy("a new part"), Troubles.RollbackWithoutLimit],
         Release.FirstStateMachine => Deploy("a first state machine"),

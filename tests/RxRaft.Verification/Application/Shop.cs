@@ -3,7 +3,9 @@ using System.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
 using RxRaft.Hosting;
 
 namespace RxRaft.Verification.Application;
@@ -14,16 +16,27 @@ internal sealed class Shop
     /// <summary>A lease that expires (10 s), a request that times out (10 s), a failover, and a shutdown that hangs (30 s).</summary>
     public static readonly TimeSpan RecoveryLimit = TimeSpan.FromSeconds(55);
 
+    private static readonly Trouble[] LeaseDelays =
+    [
+        Troubles.Restore, Troubles.Recovery, Troubles.CrashLoop, Troubles.FlappingNetwork, Troubles.SlowHandshakes, Troubles.FullDisk,
+        Troubles.LowDisk, Troubles.StalledApply,
+    ];
+
     private readonly List<Action<SwarmProcess, RaftClusterBuilder>> registrations = [];
+    private readonly List<Trouble> troubles = [];
     private readonly int nodesWithWork;
-    private readonly bool takesSnapshotsOften;
+    private readonly int? snapshotEntries;
+    private readonly TimeSpan? quietFrom;
 
     private Shop(Swarm swarm)
     {
         Swarm = swarm;
         NodeCount = Choose(3, 3, 3, 3, 3, 3, 5, 1);
         nodesWithWork = Choose(0, 2, int.MaxValue, int.MaxValue);
-        takesSnapshotsOften = Random.NextBool(0.3);
+        snapshotEntries = Choose<int?>(null, null, 40, 300);
+        quietFrom = Random.NextBool(0.35) ? TimeSpan.FromSeconds(Random.NextBetween(15, 55)) : null;
+        CleanupSeconds = Choose(0, 0, 4);
+        HasSmallLimits = Random.NextBool(0.3);
         Release = Choose<Release>([.. Enum.GetValues<Release>(), Release.NewLevel, Release.NewLevel, Release.NewLevelOfPart]);
         Store = new(this);
         swarm.DataLosses.Subscribe(_ => DataLossCount++);
@@ -39,6 +52,15 @@ internal sealed class Shop
 
     public Release Release { get; }
 
+    /// <summary>For how long work cleans up after its last write. Its lease may have come back by then.</summary>
+    public int CleanupSeconds { get; }
+
+    /// <summary>Whether the customers have gone home. Steady traffic would hide work that waits for the next command.</summary>
+    public bool IsQuiet => Swarm.Now > quietFrom;
+
+    /// <summary>Whether minutes are enough to reach limits that take hours or gigabytes with the default options.</summary>
+    public bool HasSmallLimits { get; }
+
     public bool IsIdle { get; private set; }
 
     public int DataLossCount { get; private set; }
@@ -50,8 +72,12 @@ internal sealed class Shop
     /// <summary>Whether a process runs background work. All clients do, and none, some or all of the nodes.</summary>
     public bool HasWork(SwarmProcess process) => !process.IsNode || Swarm.Processes.Take(nodesWithWork).Contains(process);
 
-    public void SetWeight(double weight, params Trouble[] troubles) =>
-        Swarm.With([.. troubles.Select(one => one with { Weight = weight })]);
+    /// <summary>Adds troubles to the swarm. Each replaces one with the same name.</summary>
+    public void Add(params IEnumerable<Trouble> added) => troubles.AddRange(added);
+
+    /// <summary>Lets the operator repair the sick processes when an alarm comes.</summary>
+    public void RepairProcessesAt(AlarmKind alarm) =>
+        Add(troubles.FindAll(one => one.Targets is not null).Select(one => one with { Alarms = [.. one.Alarms, alarm] }));
 
     public void Register(Action<SwarmProcess, RaftClusterBuilder> register) => registrations.Add(register);
 
@@ -75,21 +101,80 @@ internal sealed class Shop
     }
 
     /// <summary>Adds the rule that no job in a healthy process is behind.</summary>
-    public void ExpectProgress(string rule, IEnumerable<Job> jobs, Func<Job, bool> isBehind)
+    public void ExpectProgress(string rule, IEnumerable<Job> jobs, Func<Job, bool> isBehind, double? promptSeconds = null)
     {
         var behind = jobs.Where(job => isBehind(job) && job.Process.IsHealthy);
         Swarm.Eventually(rule, () => !behind.Any(), RecoveryLimit, () => $"Not at {string.Join(", ", behind)}");
+        if (promptSeconds is { } seconds) ExpectPromptly(rule, () => !behind.Any(), seconds);
     }
 
-    /// <summary>The incidents that have been active within a duration before now.</summary>
-    public IEnumerable<Incident> FindRecent(TimeSpan duration) => Swarm.Incidents.Where(one => one.EndedAt > Swarm.Now - duration);
+    public void ExpectPromptly(string rule, Func<bool> holds, double seconds) =>
+        Swarm.Promptly($"{rule} promptly", () => IsIdle || holds(), TimeSpan.FromSeconds(seconds));
+
+    /// <summary>Whether a lease may pass on later than a lifetime after the death of its holder, as the guides say.</summary>
+    public bool MayDelayLeases() => Store.WasSick || FindRecent(TimeSpan.FromSeconds(15))
+        .Any(incident => LeaseDelays.Contains(incident.Trouble) || incident.Trouble.Name == FragileNode.MemoryShortage);
+
+    /// <summary>Adds a rule of progress that must hold for a time without a break. Work that runs only now and then is not done.</summary>
+    public void ExpectSteady(string rule, Func<bool> holds, double forSeconds, double withinSeconds)
+    {
+        var brokenAt = TimeSpan.Zero;
+        Swarm.Eventually(rule, IsSteady, TimeSpan.FromSeconds(withinSeconds + forSeconds));
+
+        bool IsSteady()
+        {
+            if (!holds()) brokenAt = Swarm.Now;
+            return Swarm.Now - brokenAt >= TimeSpan.FromSeconds(forSeconds);
+        }
+    }
+
+    /// <summary>Adds the rule that some node has an alarm when it is due.</summary>
+    /// <param name="promptSeconds">The limit under one leader.</param>
+    public void ExpectAlarm(AlarmKind kind, string cause, Func<bool> isDue, double promptSeconds)
+    {
+        // Failing leader work moves the leadership every 15 s, once to each voter, and each leader counts anew.
+        ExpectSteady($"{cause} raises {kind}", Holds, forSeconds: 11, withinSeconds: promptSeconds + 45 + 20 * NodeCount);
+        ExpectPromptly($"{cause} raises {kind}", Holds, promptSeconds);
+
+        bool Holds() => !isDue() || HasAlarm(kind);
+    }
+
+    /// <summary>Adds the rule that a health check has the right result, also during troubles.</summary>
+    /// <param name="isHealthy">Returns null if either result may be right.</param>
+    public void ExpectCheck(string name, Func<SwarmProcess, bool?> isHealthy, double withinSeconds) => AddJob(_ => true, async job =>
+    {
+        const double Interval = 2;
+        var registration = job.Get<IOptions<HealthCheckServiceOptions>>().Value.Registrations.Single(check => check.Name == name);
+        var check = registration.Factory(job.Get<IServiceProvider>());
+        for (var wrongSeconds = 0.0; !job.IsStopping; await job.WaitAsync(Interval, job.Stopping))
+        {
+            var expected = isHealthy(job.Process);
+            var result = expected is null ? default : await check.CheckHealthAsync(new() { Registration = registration });
+            var isWrong = expected is not null && expected != (result.Status == HealthStatus.Healthy);
+            wrongSeconds = isWrong ? wrongSeconds + Interval : 0;
+            Swarm.Assert($"{name} is correct", wrongSeconds <= withinSeconds, $"{job} is {result.Status}: {result.Description}");
+        }
+    });
+
+    public bool HasAlarm(AlarmKind kind) => Swarm.Processes.Any(node => node.Alarms.Any(alarm => alarm.Kind == kind));
+
+    /// <summary>Whether a process certainly reaches no leader.</summary>
+    public bool IsCutOff(SwarmProcess process) => (NodeCount > 1 || !process.IsNode) && DataLossCount == 0
+        && FindRecent(TimeSpan.Zero).Any(incident => incident.Trouble == Troubles.Isolation && incident.Process == process);
+
+    /// <summary>The incidents that have been active within a duration before now. An ambush counts only when it strikes.</summary>
+    public IEnumerable<Incident> FindRecent(TimeSpan duration) =>
+        Swarm.Incidents.Where(one => one.EndedAt > Swarm.Now - duration && one.Trouble != Troubles.Ambush);
 
     private void AddFeatures()
     {
-        Swarm.With(Troubles.All).Without(Troubles.Upgrade, Troubles.Rollback).With(Release.GetTroubles());
+        Add(Troubles.All.Except([Troubles.Upgrade, Troubles.Rollback]).Concat(Release.GetTroubles()));
 
         // A pause has less to find here than in most applications. A node that is sick but still answers has more.
-        SetWeight(2, Troubles.Pause, Troubles.Burst, Troubles.FullDisk, Troubles.LowDisk, Troubles.StalledApply);
+        Trouble[] common = [Troubles.Pause, Troubles.FullDisk, Troubles.LowDisk, Troubles.StalledApply, Troubles.CrashLoop];
+        Add(common.Select(trouble => trouble with { Weight = 2 }));
+        Register((_, raft) => raft.Services.AddHealthChecks().AddRaftLiveness(maxStoppingTime: TimeSpan.FromSeconds(10)));
+        ExpectCheck("raft-live", process => !Store.Overdue.Any(one => one.Job.Process == process && one.IsSupervised), withinSeconds: 16);
 
         var hasMain = Release is not (Release.NewLevelOfPart or Release.NewPart) || Random.NextBool(0.5);
         var orders = hasMain ? new Orders(this) : null;
@@ -97,8 +182,9 @@ internal sealed class Shop
         // A cluster that only elects leaders is the first step of the tutorial.
         var hasParts = Release != Release.FirstStateMachine;
         if (hasParts) AddParts(hasMain);
-        if (Random.NextBool(0.4)) Cleaner.AddTo(this);
+        if (Random.NextBool(0.55)) Cleaner.AddTo(this);
 
+        Swarm.With([.. troubles.Select(Themes.Choose(this))]);
         Swarm.WithNodes(NodeCount, RegisterProcess);
         if (hasParts) Swarm.WithClients(Choose(1, 2, 2, 3), RegisterProcess);
         Swarm.WithIdleEnd(() => IsIdle = true);
@@ -118,13 +204,26 @@ internal sealed class Shop
         if (!hasMain || Release is Release.NewLevelOfPart or Release.MainBesideParts) Visits.AddTo(this);
         if (Release == Release.NewPart) Visits.AddUnusedPart(this);
         if (Random.NextBool(0.6)) Indexers.AddTo(this);
+        else if (Random.NextBool(0.7)) Reporter.AddTo(this);
         if (Random.NextBool(0.5)) Invoicers.AddTo(this);
         if (Random.NextBool(0.4)) Prices.AddTo(this);
     }
 
     private void ConfigureNode(RaftOptions options)
     {
-        if (takesSnapshotsOften) options.Settings = options.Settings with { Snapshots = new() { Entries = 300, TrailingEntries = 20 } };
+        if (snapshotEntries is { } entries)
+            options.Settings = options.Settings with { Snapshots = new() { Entries = entries, TrailingEntries = entries / 15 } };
+        if (!HasSmallLimits) return;
+
+        (options.OutboxConcurrency, options.OutboxReceiverConcurrency) = (12, 3);
+        options.Settings = options.Settings with
+        {
+            Limits = new() { SnapshotChunkBytes = 300, MaxFeedCommands = 100 },
+            Snapshots = options.Settings.Snapshots with { MaxLogBytes = 100_000, TrailingEntries = 5 },
+            SessionLifetime = TimeSpan.FromSeconds(20),
+            StateCheckInterval = TimeSpan.FromSeconds(40),
+            ChecksReplay = false,       // the fragile node may compute a wrong state in these seeds
+        };
     }
 
     private sealed class Service(Func<CancellationToken, Task> run) : BackgroundService

@@ -15,25 +15,33 @@ internal sealed class Store(Shop shop)
 
     private readonly Dictionary<string, Work> latest = [];
     private readonly Dictionary<string, TimeSpan> writtenAt = [];
+    private readonly bool timesOut = shop.Random.NextBool(0.3), failsInCleanup = shop.Random.NextBool(0.2);
     private readonly List<Work> running = [];
     private readonly List<(Sickness Kind, SwarmProcess? Process, string? Resource)> sicknesses = [];
+    private TimeSpan? curedAt;
 
     public IEnumerable<Work> Running => running.Where(work => work.Job.IsAlive);
+
+    /// <summary>The work that still runs although its token is cancelled.</summary>
+    public IEnumerable<Work> Overdue => Running.Where(work => work.HasOverrun);
+
+    /// <summary>Whether work is sick, or may still be in its pause before a restart.</summary>
+    public bool WasSick => sicknesses is not [] || Swarm.Now - curedAt < TimeSpan.FromSeconds(12);
 
     private Swarm Swarm => shop.Swarm;
 
     /// <summary>Adds the troubles of the whole store, and those of the work in one process.</summary>
     public void AddTroubles()
     {
-        Swarm.With(Create("store is down", Sickness.Throws, _ => (null, null)) with { Weight = 2 });
+        shop.Add(Create("store is down", Sickness.Throws, _ => (null, null)) with { Weight = 2 });
         foreach (var kind in Enum.GetValues<Sickness>())
-            Swarm.With(Create($"{Describe(kind)} in a process", kind, incident => (incident.Process, null)) with { Targets = _ => true });
+            shop.Add(Create($"{Describe(kind)} in a process", kind, incident => (incident.Process, null)) with { Targets = _ => true });
     }
 
     public void AddTroubles(IReadOnlyList<string> partitions)
     {
         foreach (var kind in Enum.GetValues<Sickness>())
-            Swarm.With(Create($"{Describe(kind)} on a partition", kind, ChoosePartition) with { Weight = 3 });
+            shop.Add(Create($"{Describe(kind)} on a partition", kind, ChoosePartition) with { Weight = 3 });
 
         (SwarmProcess?, string?) ChoosePartition(Incident incident)
         {
@@ -77,6 +85,14 @@ internal sealed class Store(Shop shop)
         await work.Job.WaitAsync(shop.Random.NextBetween(0, maxStopSeconds), CancellationToken.None);
     }
 
+    /// <summary>Ends cancelled work as real code does: it returns, throws the cancellation, or fails in its cleanup.</summary>
+    public async Task CleanUpAsync(Work work)
+    {
+        await work.Job.WaitAsync(shop.CleanupSeconds, CancellationToken.None);
+        if (shop.Random.NextBool(0.4)) work.Stop.ThrowIfCancellationRequested();
+        if (failsInCleanup && !shop.IsIdle) throw new InvalidOperationException("The connection is closed");
+    }
+
     /// <returns>Ends the work.</returns>
     public IDisposable Begin(Work work)
     {
@@ -99,7 +115,7 @@ internal sealed class Store(Shop shop)
     /// <exception cref="StoreException">The store refuses this work.</exception>
     public void Write(Work work)
     {
-        if (Has(Sickness.Throws, work.Job.Process, work.Resource)) throw new StoreException();
+        if (Has(Sickness.Throws, work.Job.Process, work.Resource)) throw timesOut ? new StoreTimeoutException() : new StoreException();
 
         if (work.Token == latest[work.Resource].Token) writtenAt[work.Resource] = Swarm.Now;
         else Swarm.Assert("work ends before it starts elsewhere", IsExcused(work), $"{work} still writes");
@@ -113,6 +129,7 @@ internal sealed class Store(Shop shop)
         var (process, resource) = choose(incident);
         sicknesses.Add((kind, process, resource));
         incident.OnEnd(() => sicknesses.Remove((kind, process, resource)));
+        incident.OnEnd(() => curedAt = Swarm.Now);
     })
     {
         CanLast = true,
@@ -142,6 +159,9 @@ internal sealed class Work(Job job, string resource, long token, CancellationTok
 
     public CancellationToken Stop => stop;
 
+    /// <summary>Whether RxRaft has started it. Of work under a lock, it knows nothing.</summary>
+    public bool IsSupervised { get; init; }
+
     /// <summary>Whether it ignores its token at the moment.</summary>
     public bool IsStuck { get; set; }
 
@@ -154,3 +174,6 @@ internal sealed class Work(Job job, string resource, long token, CancellationTok
 internal enum Sickness { Throws, Hangs, IgnoresToken }
 
 internal sealed class StoreException() : Exception("The store does not answer");
+
+/// <summary>A failure that looks like a cancellation, as the timeout of an <c>HttpClient</c> does.</summary>
+internal sealed class StoreTimeoutException() : OperationCanceledException("The store has not answered in time");

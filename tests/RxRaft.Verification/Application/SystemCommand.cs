@@ -52,7 +52,11 @@ internal static class SystemCommand
 
             // Later failures of a judge mostly follow from its first one.
             var failures = result.Failures.DistinctBy(failure => failure.Judge).ToList();
-            lock (report) report.Add(seed, result, failures);
+            lock (report)
+            {
+                report.Add(seed, result, failures);
+                report.WriteProgress(output, seeds.Count);
+            }
             foreach (var failure in failures)
             {
                 hasFailed = true;

@@ -8,6 +8,8 @@ namespace RxRaft.Verification.Application;
 /// <summary>Sums up the seeds of the <see cref="SystemCommand"/>. Not thread-safe.</summary>
 internal sealed class SystemReport
 {
+    private const int SeedsPerProgressLine = 100;
+
     private readonly Stopwatch watch = Stopwatch.StartNew();
     private readonly List<string> troubles = [];
     private readonly List<AlarmKind> alarms = [];
@@ -23,6 +25,13 @@ internal sealed class SystemReport
         troubles.AddRange(result.Troubles);
         alarms.AddRange(result.Alarms);
         failures.AddRange(firstFailures.Select(failure => ($"{failure.Judge}, {failure.Rule}", seed)));
+    }
+
+    /// <summary>Writes a line now and then, because thousands of seeds take hours.</summary>
+    public void WriteProgress(TextWriter output, ulong total)
+    {
+        if (seedCount % SeedsPerProgressLine == 0 && seedCount < total)
+            output.WriteLine($"{seedCount} of {total} done after {(int)watch.Elapsed.TotalSeconds} s");
     }
 
     public void Write(TextWriter output)

@@ -14,8 +14,9 @@ internal static class Visits
         shop.Register((process, raft) => raft.AddPart(process.HasNextRelease ? next : first));
         shop.Swarm.WithRequests(at: shop.HasWork, request: async services =>
         {
-            var call = counts.Begin();
-            counts.OnResult(call, await services.GetRequiredService<IRaftClient<long, int, long>>().ProposeAsync(1));
+            var (client, call) = (services.GetRequiredService<IRaftClient<long, int, long>>(), counts.Begin());
+            if (shop.IsQuiet) counts.OnRead(call, await client.ReadStateAsync());
+            else counts.OnResult(call, await client.ProposeAsync(1));
         });
     }
 

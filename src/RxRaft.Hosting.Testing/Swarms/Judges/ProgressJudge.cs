@@ -17,6 +17,9 @@ internal sealed class ProgressJudge
     /// <summary>Enough for a request that times out, a failover, and the next request.</summary>
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(30);
 
+    /// <summary>Longer than the 15 s after which a leader with failing work hands over. Each voter may try that work once.</summary>
+    private static readonly TimeSpan SettledTime = TimeSpan.FromSeconds(22), SettlingLimit = TimeSpan.FromMinutes(4);
+
     private static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(30), IdleLimit = TimeSpan.FromSeconds(90);
 
     private readonly SwarmRun run;
@@ -30,6 +33,7 @@ internal sealed class ProgressJudge
             .. Site.Processes.Select(process => (CreateUptimeRule(process), StartLimit)),
             .. Site.Processes.Select(process => (CreateProbationRule(process), AnswerLimit + Probation)),
             .. Site.Callers.Select(caller => (CreateAnswerRule(caller), AnswerLimit)),
+            (CreateLeadershipRule(), SettlingLimit),
             .. Site.Swarm.Definition.Goals,
         ];
     }
@@ -90,6 +94,11 @@ internal sealed class ProgressJudge
         UptimeRule,
         () => !process.IsHealthy || process.FailedAt is null || run.Now - process.FailedAt > Probation,
         () => process.LastExit!);
+
+    private Rule CreateLeadershipRule() => new(
+        "the leadership settles",
+        () => run.Now - Site.Elections[^1].At >= SettledTime,
+        () => $"The last leaders were {string.Join(", ", Site.Elections.TakeLast(6).Select(election => election.Node))}");
 
     private ulong CountEntries() => Site.Members.Max(member => Site.Cluster.GetDurableState(member.Node).Log.LastIndex.Value);
 }

@@ -3,6 +3,8 @@ namespace RxRaft.Testing;
 /// <summary>Does what reference/alarms.md advises for each alarm, and nothing else. The alarms must then end.</summary>
 internal sealed class Remedies(SwarmRun run)
 {
+    private static readonly TimeSpan CorrectionTime = TimeSpan.FromSeconds(20);
+
     private readonly HashSet<(SwarmProcess, AlarmKind)> treated = [];
     private bool hasChangedRelease;
 
@@ -14,7 +16,7 @@ internal sealed class Remedies(SwarmRun run)
     {
         while (Alarms.Any())
         {
-            if (FindUntreated() is ({ } node, var alarm)) Apply(node, alarm.Kind);
+            if (FindUntreated() is ({ } node, var alarm)) run.Schedule.Operate(() => Apply(node, alarm.Kind));
             else if (!run.WaitUntil(() => !Alarms.Any() || FindUntreated().Node is not null, HonestyJudge.SilenceLimit)) Fail();
         }
         return treated.Count > 0;
@@ -29,7 +31,7 @@ internal sealed class Remedies(SwarmRun run)
         run.Story.Add($"the operator follows the advice for {alarm} at {node}");
         if (alarm == AlarmKind.LowDiskSpace && node == run.Site.Leader) run.Operator.TransferLeadership();
 
-        // Most advice is to remove the cause: free some space, repair the network, correct the clock.
+        // Most advice is to remove the cause: free some space, repair the network, correct the clock. Bad disks are already replaced.
         run.Schedule.EndAll(incident => incident.Trouble.Alarms.Contains(alarm));
         switch (alarm)
         {
@@ -39,14 +41,22 @@ internal sealed class Remedies(SwarmRun run)
             case AlarmKind.SnapshotDamaged or AlarmKind.NoLeaderWork:
                 run.Operator.TransferLeadership();
                 break;
-            case AlarmKind.IdentityRejected or AlarmKind.LogDamaged:
-                run.Operator.ReplaceDisk(node);
-                break;
             case AlarmKind.ApplyStopped or AlarmKind.UpgradeFailed when run.Rollout.HasBegun && !hasChangedRelease:
-                hasChangedRelease = true;
-                run.Rollout.Deploy(isNext: !node.HasNextRelease);
+                ChangeRelease(node, alarm);
                 break;
         }
+    }
+
+    /// <summary>The release is the last suspect, because the application may just have corrected its data.</summary>
+    private void ChangeRelease(SwarmProcess node, AlarmKind alarm)
+    {
+        run.Schedule.EndAll(_ => true);
+        run.Wait(run.Schedule.RemainingAftermath);
+        run.Wait(CorrectionTime);
+        if (!node.Has(alarm)) return;
+
+        hasChangedRelease = true;
+        run.Rollout.Deploy(isNext: !node.HasNextRelease);
     }
 
     private void Fail()

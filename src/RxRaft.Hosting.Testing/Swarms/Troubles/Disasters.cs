@@ -1,5 +1,4 @@
 using System.IO;
-using RxRaft.Hosting;
 using RxRaft.Protocol;
 using RxRaft.Storage;
 
@@ -18,16 +17,20 @@ internal static class Disasters
         var (run, node) = (incident.Run, ChooseMember(incident));
         run.Operator.TakeSnapshots();
         run.Story.Add($"a bit flips in the snapshot of {node}");
-        var storage = incident.Cluster.GetStorage(node.Node);
-        storage.DamageSnapshot();
+        node.Storage.DamageSnapshot();
         if (incident.Random.NextBool(0.5)) node.Kill();
-        else _ = node.CallAsync(CheckFilesAsync);
+        else CheckFiles(node);
+    }
 
-        Task CheckFilesAsync(IServiceProvider _)
-        {
-            storage.CheckFiles();
-            return Task.CompletedTask;
-        }
+    public static void DamageLog(Incident incident)
+    {
+        var (run, node) = (incident.Run, ChooseMember(incident));
+        run.Story.Add($"a bit flips in the log of {node}");
+        node.Storage.DamageLog();
+        CheckFiles(node);
+        run.Operator.RequireAlarm(node, AlarmKind.LogDamaged);
+        run.Operator.RequireUnavailable(node);
+        run.Operator.ReplaceDisk(node);
     }
 
     public static void LoseDisk(Incident incident)
@@ -72,12 +75,18 @@ internal static class Disasters
         incident.OnTick = null;
 
         run.Operator.RequireAt(node, "start the outbox of the copy", operations => operations.StartOutboxAsync());
-        if (!run.WaitUntil(() => node.Alarms.All(alarm => alarm.Kind != AlarmKind.OutboxPaused), CopyLifetime))
+        if (!run.WaitUntil(() => !node.Has(AlarmKind.OutboxPaused), CopyLifetime))
             run.Story.Fail(SwarmJudge.Honesty, $"the remedy for {AlarmKind.OutboxPaused} works", "the copy still has that alarm");
         run.Story.Alarms.AddRange(copy.Story.Alarms);
         node.IsDeployed = false;
         node.Kill();
     }
+
+    private static void CheckFiles(SwarmProcess node) => _ = node.CallAsync(_ =>
+    {
+        node.Storage.CheckFiles();
+        return Task.CompletedTask;
+    });
 
     private static SwarmProcess ChooseMember(Incident incident) => incident.Choose<SwarmProcess>(incident.Run.Site.Members);
 
@@ -101,17 +110,31 @@ internal static class Disasters
     private static void Replace(Incident incident, SwarmProcess first, Func<StorageBackup> getData, TimeSpan lostSince)
     {
         var (run, members) = (incident.Run, incident.Run.Site.Members);
-        run.Operator.WhileStopped(members, () =>
+        run.Operator.UpdatePeers();
+        var stopsClients = incident.Random.NextBool(0.4);
+        if (stopsClients) run.Story.Add("the clients stop too");
+        run.Operator.WhileStopped(stopsClients ? run.Site.Deployed : members, () =>
         {
             run.Wait(Downtime);
             Found(run.Site, first, getData(), incident.Random, isCopy: false);
             run.Site.Swarm.Definition.DataLosses.OnNext(lostSince);
         });
-        run.Operator.Require("get all voters back", async operations =>
+        if (members.Count > 1) StartOnly(run, first, count: incident.Choose(1, members.Count / 2 + 1, members.Count));
+        run.Operator.RequireStatus("get all voters back", status => status.Members.Count(member => member.IsAvailable) == members.Count);
+    }
+
+    /// <summary>A majority must serve by itself, and a single node after the operator's word.</summary>
+    private static void StartOnly(SwarmRun run, SwarmProcess first, int count)
+    {
+        run.Story.Add($"the operator starts {count} of the nodes");
+        run.Operator.WhileStopped([.. run.Site.Members.Except([first]).Skip(count - 1)], () =>
         {
-            var status = await operations.GetStatusAsync();
-            var voters = status.Members.Count(member => member is { IsVoter: true, IsAvailable: true });
-            if (voters < members.Count) throw new RaftOperationException(RaftOperationFailure.Unavailable, $"only {voters} have joined");
+            if (count == 1)
+            {
+                run.Operator.RequireAlarm(first, AlarmKind.RestoreUnconfirmed);
+                run.Operator.Require("confirm the restore", operations => operations.ConfirmRestoreAsync());
+            }
+            run.Operator.Require("read the restored data", async operations => (await operations.CreateBackupAsync()).Dispose());
         });
     }
 

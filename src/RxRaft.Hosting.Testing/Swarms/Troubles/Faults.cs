@@ -1,3 +1,5 @@
+using RxRaft.Protocol;
+
 namespace RxRaft.Testing;
 
 /// <summary>Begins the faults of machines that <see cref="Troubles"/> describes.</summary>
@@ -24,6 +26,41 @@ internal static class Faults
         incident.Cluster.CrashAt(new(effect, incident.Choose(Enum.GetValues<CrashMoment>())));
         incident.Duration = TimeSpan.FromSeconds(3);
         incident.OnEnd(() => incident.Cluster.CrashAt(default));
+    }
+
+    /// <remarks>Such moments last for milliseconds, so a fault at a random time would hardly ever meet one.</remarks>
+    public static void WaitInAmbush(Incident incident)
+    {
+        var strikesLeft = 2;
+        incident.OnEnd(incident.Cluster.Events.Subscribe(OnEvent).Dispose);
+
+        void OnEvent(SimulationEvent happened)
+        {
+            if (happened is not SimulationEvent.Stepped step || FindCriticalWork(step.Transition.State) is not { } work) return;
+            if (strikesLeft == 0 || work == FindCriticalWork(step.StateBefore) || incident.Random.NextBool(0.5)) return;
+
+            strikesLeft--;
+            incident.Cluster.Schedule(TimeSpan.FromMilliseconds(incident.Random.NextBetween(0, 4)), () => Strike(step.Node, work));
+        }
+
+        void Strike(NodeId id, string work)
+        {
+            if (!incident.IsActive || incident.Run.Site.Members.Find(member => member.Node == id) is not { } node) return;
+
+            incident.Run.Story.Add($"{node} is ambushed in {work}");
+            var duration = TimeSpan.FromSeconds(incident.Random.NextBetween(2, 6));
+            incident.Run.Schedule.Strike(incident, incident.Choose(Troubles.Kill, Troubles.Isolation), node, duration);
+        }
+    }
+
+    public static void InterruptLeader(Incident incident)
+    {
+        incident.Duration = TimeSpan.Zero;
+        if (incident.Run.Site.Leader is not { } leader) return;
+
+        incident.Duration = 1.2 * incident.Cluster.GetState(leader.Node).Settings.MinElectionTimeout;
+        leader.ResetConnections();
+        Cut(incident, [.. incident.Cluster.Nodes.Except([leader.Node]).Select(other => (other, leader.Node))]);
     }
 
     public static void KillAfterEachStart(Incident incident)
@@ -54,6 +91,24 @@ internal static class Faults
         incident.MustBeReported = true;
         incident.Process.Isolate();
         incident.OnEnd(incident.Process.Reconnect);
+    }
+
+    /// <remarks>The gaps are about as long as a leader's lease, so that work may get it back before it has stopped.</remarks>
+    public static void Flap(Incident incident)
+    {
+        var (process, random) = (incident.Process, incident.Random);
+        var (nextChange, isCut) = (TimeSpan.Zero, false);
+        incident.OnEnd(process.Reconnect);
+        incident.OnTick = () =>
+        {
+            if (incident.Run.Now < nextChange) return;
+
+            isCut = !isCut;
+            nextChange = incident.Run.Now + TimeSpan.FromSeconds(isCut ? random.NextBetween(0.7, 1.5) : random.NextBetween(0.1, 3));
+            if (!isCut) process.Reconnect();
+            else if (random.NextBool(0.3)) process.ResetConnections();
+            else process.Isolate();
+        };
     }
 
     public static void Partition(Incident incident)
@@ -106,16 +161,10 @@ internal static class Faults
         });
     }
 
-    public static void FillDisk(Incident incident, DiskSpace space)
-    {
-        var storage = incident.Cluster.GetStorage(incident.Process.Node);
-        incident.MustBeReported = true;
-        Maintain(incident, () =>
-        {
-            if (storage.Space.Value < space) storage.Space.OnNext(space);
-        });
-        incident.OnEnd(() => storage.Space.OnNext(DiskSpace.Sufficient));
-    }
+    public static void FillDisk(Incident incident, DiskSpace space) => Fill(incident, [incident.Process], space);
+
+    public static void FillAllDisks(Incident incident) =>
+        Fill(incident, incident.Run.Site.Members, incident.Choose(DiskSpace.Low, DiskSpace.Exhausted));
 
     public static void SlowDownDisk(Incident incident)
     {
@@ -162,6 +211,25 @@ internal static class Faults
         {
             foreach (var node in incident.Cluster.Nodes) incident.Cluster.SlowDownStateMachine(node, time);
         }
+    }
+
+    private static string? FindCriticalWork(NodeState node) => node switch
+    {
+        { Compaction.Incoming.IsSome: true } => "the receipt of a snapshot",
+        { Role: not Role.Leader } => null,
+        { Configuration: ClusterConfiguration.Joint } => "a joint configuration",
+        { Role: Role.Leader { Requests.FinalTrial: not null } } => "the trial of an upgrade",
+        { Role: Role.Leader { Requests.Transfer.IsSome: true } } => "a transfer",
+        { Role: Role.Leader { Requests.Change.IsSome: true } } => "a change of members",
+        _ => null,
+    };
+
+    private static void Fill(Incident incident, List<SwarmProcess> nodes, DiskSpace space)
+    {
+        var disks = nodes.ConvertAll(node => node.Storage.Space);
+        incident.MustBeReported = true;
+        Maintain(incident, () => disks.FindAll(disk => disk.Value < space).ForEach(disk => disk.OnNext(space)));
+        incident.OnEnd(() => disks.ForEach(disk => disk.OnNext(DiskSpace.Sufficient)));
     }
 
     private static SwarmProcess KeepDown(Incident incident, SwarmProcess process)

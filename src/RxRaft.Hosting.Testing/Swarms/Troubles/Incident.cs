@@ -53,6 +53,9 @@ public sealed class Incident
     /// <summary>For how long the machine may still be sick after the end, as with a slow write that has already started.</summary>
     internal TimeSpan Aftermath { get; set; }
 
+    /// <summary>The end of its <see cref="Aftermath"/>; <see cref="TimeSpan.MaxValue"/> while it lasts.</summary>
+    internal TimeSpan OverAt => IsActive ? TimeSpan.MaxValue : EndedAt + Aftermath;
+
     /// <summary>Returns whether it continues beyond its <see cref="Duration"/>.</summary>
     internal Func<bool> IsProlonged { get; set; } = () => false;
 

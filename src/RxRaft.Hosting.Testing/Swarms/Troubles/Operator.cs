@@ -12,6 +12,9 @@ internal sealed class Operator(SwarmRun run)
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15), StepLimit = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
 
+    /// <summary>A change of members gets 25 rounds of writes, and each counts for up to a minute after a slow disk.</summary>
+    private static readonly TimeSpan AnswerLimit = TimeSpan.FromMinutes(30);
+
     private string lastProblem = "";
     private int attempts;
 
@@ -22,6 +25,71 @@ internal sealed class Operator(SwarmRun run)
     public void TakeSnapshots()
     {
         foreach (var node in Site.Members) Try(node, operations => operations.TakeSnapshotAsync());
+    }
+
+    public void Transfer(Incident incident)
+    {
+        var truth = new ClusterTruth(Site);
+        var suspects = Site.Elections.Select(election => election.Node).Concat(Site.Incidents.Select(earlier => earlier.Target))
+            .OfType<SwarmProcess>().Where(node => node != Site.Leader && Site.Members.Except(truth.Unavailable).Contains(node)).ToList();
+        NodeId? target = suspects is [] || incident.Random.NextBool(0.2) ? null : incident.Choose<SwarmProcess>(suspects).Node;
+        var isRequired = incident.Plan.Phase == TroublePhase.AfterJudgement && truth.MustServe;
+        if (isRequired) RequireAt(Site.Members.Find(truth.IsWell)!, "transfer the leadership", Request);
+        else TryAtAnyNode(Request);
+
+        Task Request(RaftOperations operations) => operations.TransferLeadershipAsync(target);
+    }
+
+    public void TransferToIsolated(Incident incident)
+    {
+        if (Site.Leader is not { } leader) return;
+
+        var target = incident.Choose<SwarmProcess>(Site.Members.FindAll(node => node != leader));
+        run.Story.Add($"{target} is cut off, and {leader} is told to transfer to it");
+        target.Isolate();
+        run.Wait(TimeSpan.FromSeconds(incident.Random.NextBetween(0, 1.5)));        // it may lack entries then
+        Try(leader, operations => operations.TransferLeadershipAsync(target.Node));
+        target.Reconnect();
+    }
+
+    public void RevokeLease(Incident incident)
+    {
+        List<(string Part, LeaseId Id)> leases = [];
+        if (!TryAtAnyNode(async operations => leases = await ListLeasesAsync(operations)) || leases is []) return;
+
+        var lease = incident.Choose<(string Part, LeaseId Id)>(leases);
+        run.Story.Add($"the operator revokes a lease in the part '{lease.Part}'");
+        if (TryAtAnyNode(operations => operations.RevokeLeaseAsync(lease.Part, lease.Id)))
+            Require("end a lease", async operations => Demand(!(await ListLeasesAsync(operations)).Contains(lease), "it is still listed"));
+    }
+
+    /// <summary>Makes the everyday requests that a sick minority must not block.</summary>
+    public void RequireRoutineOfMajority()
+    {
+        var truth = new ClusterTruth(Site);
+        if (!truth.MustServe) return;
+
+        var node = Site.Members.FindLast(truth.IsWell)!;
+        RequireAt(node, "take a backup with a healthy majority", async operations => (await operations.CreateBackupAsync()).Dispose());
+    }
+
+    /// <summary>Makes the everyday requests when all troubles are over. One may have left something behind that blocks them.</summary>
+    public void RequireRoutineOfAll()
+    {
+        var troubles = Site.Swarm.Definition.Troubles;
+        run.Story.Add("the operator tries the everyday requests");
+        if (troubles.Contains(Troubles.Snapshots))
+            foreach (var node in Site.Members) RequireAt(node, $"take a snapshot at {node}", operations => operations.TakeSnapshotAsync());
+        if (run.Rollout.IsUpgraded)
+        {
+            Require("finish the upgrade", operations => operations.FinishUpgradeAsync());
+            RequireStatus("see the end of the upgrade", status => status.UpgradeDescription is null && !Rollout.HasLowerLevel(status));
+        }
+        if (!troubles.Contains(Troubles.MemberChange) || Site.Members.Count < 3) return;
+
+        var voter = Site.Members[0];
+        Require($"demote {voter}", operations => operations.AddLearnerAsync(voter.Node));
+        Require($"promote {voter}", operations => operations.AddMemberAsync(voter.Node));
     }
 
     /// <summary>Stops a process gracefully, makes a change, and gives the process some time for its start.</summary>
@@ -53,13 +121,28 @@ internal sealed class Operator(SwarmRun run)
         var spare = Site.Processes.Single(process => !process.IsDeployed);
         run.Story.Add($"the operator adds {spare}, and removes {old}");
         (spare.HasNextRelease, spare.FeatureLevelLimit) = (old.HasNextRelease, old.FeatureLevelLimit);
+        if (incident.Random.NextBool(0.4)) AddStoppedNode(spare);
         spare.IsDeployed = true;
+        if (incident.Random.NextBool(0.3)) Require($"add {spare} as a learner", operations => operations.AddLearnerAsync(spare.Node));
         Require($"add {spare}", operations => operations.AddMemberAsync(spare.Node));
+        if (Site.Members.Count > 3 && incident.Random.NextBool(0.3))
+        {
+            run.Story.Add($"{old} is gone for good");
+            old.IsDeployed = false;
+            old.Crash();
+        }
         Require($"remove {old}", operations => operations.RemoveMemberAsync(old.Node));
         old.IsDeployed = false;
         WhileStopped([old], () => Site.Cluster.WipeStorage(old.Node));
         run.Schedule.EndAll(fault => fault.Affects(old));
 
+        // The guide lets the old node stay in Peers for a while.
+        if (incident.Random.NextBool(0.5)) UpdatePeers();
+    }
+
+    /// <summary>Lists exactly the current members in the <c>Peers</c> for the next starts.</summary>
+    public void UpdatePeers()
+    {
         var peers = ClusterConfiguration.OfNodes(Site.Members.Select(member => member.Node));
         foreach (var member in Site.Members) Site.Cluster.SetListedMembers(member.Node, peers);
     }
@@ -67,7 +150,10 @@ internal sealed class Operator(SwarmRun run)
     /// <summary>As <c>rxraft replace</c> does it.</summary>
     public void ReplaceDisk(SwarmProcess node)
     {
+        UpdatePeers();
         Restart(node, () => Site.Cluster.RestoreStorage(node.Node, StorageBackup.Blank));
+        RequireAlarm(node, AlarmKind.IdentityRejected);
+        RequireUnavailable(node);
         Require($"remove {node}", operations => operations.RemoveMemberAsync(node.Node));
         Require($"add {node}", operations => operations.AddMemberAsync(node.Node));
     }
@@ -91,6 +177,52 @@ internal sealed class Operator(SwarmRun run)
     public void RequireAt(SwarmProcess node, string step, Func<RaftOperations, Task> request)
     {
         if (!Repeat(() => Try(node, request), StepLimit)) Fail(step);
+    }
+
+    /// <summary>Waits until the status has a property, or ends the run.</summary>
+    /// <inheritdoc cref="Require"/>
+    public void RequireStatus(string step, Func<RaftStatus, bool> holds, Func<bool>? unless = null) => Require(step, async operations =>
+    {
+        var status = await operations.GetStatusAsync();
+        Demand(status.Leader is not null, "there is no leader");
+        Demand(holds(status), $"{status.ToleranceDescription}. {status.UpgradeDescription}");
+    }, unless);
+
+    public void RequireUnavailable(SwarmProcess node) => RequireStatus(
+        $"see that {node} is not available", status => !status.Members.Any(member => member.Id == node.Node.Value && member.IsAvailable));
+
+    /// <summary>Waits for the alarm that calls the operator, or ends the run.</summary>
+    public void RequireAlarm(SwarmProcess node, AlarmKind alarm)
+    {
+        if (!RetryWithRepair(() => node.Has(alarm), StepLimit)) run.Abort(SwarmJudge.Honesty, $"{alarm} is raised", $"{node} lacks it");
+    }
+
+    private static void Demand(bool holds, string problem)
+    {
+        if (!holds) throw new RaftOperationException(RaftOperationFailure.Rejected, problem);
+    }
+
+    /// <summary>Takes the ids from the tables of <c>rxraft parts</c>.</summary>
+    private static async Task<List<(string Part, LeaseId Id)>> ListLeasesAsync(RaftOperations operations)
+    {
+        List<(string, LeaseId)> leases = [];
+        foreach (var table in await operations.DescribePartsAsync(maxRows: 1_000, CancellationToken.None))
+        {
+            foreach (var cell in table.Rows.SelectMany(row => row))
+                if (LeaseId.TryParse(cell.Split(' ')[0], out var id)) leases.Add((table.Part, id));
+        }
+        return leases;
+    }
+
+    private void AddStoppedNode(SwarmProcess spare)
+    {
+        run.Story.Add($"{spare} has not been started");
+        TryAtAnyNode(operations => operations.AddMemberAsync(spare.Node));
+        Require($"give up on {spare}", async operations =>
+        {
+            var status = await operations.GetStatusAsync();
+            if (status.Members.Any(member => member.Id == spare.Node.Value)) await operations.RemoveMemberAsync(spare.Node);
+        });
     }
 
     private void Fail(string step) => run.Abort(SwarmJudge.Progress, Rule, $"the operator cannot {step}: {lastProblem}");
@@ -121,7 +253,7 @@ internal sealed class Operator(SwarmRun run)
 
         // A request that the operator has given up on could take effect during a later step.
         if (!run.WaitUntil(HasEnded, Patience)) run.Schedule.RepairCluster();
-        run.WaitUntil(HasEnded, StepLimit);
+        if (!run.WaitUntil(HasEnded, AnswerLimit)) Fail("get an answer");
         if (answer.Exception?.InnerException is { } failure) lastProblem = failure.Message;
         return answer.IsCompletedSuccessfully;
 

@@ -1,3 +1,5 @@
+using RxRaft.Hosting;
+
 namespace RxRaft.Testing;
 
 /// <summary>The procedures of operations/upgrading.md. The application has two releases: the first and the next.</summary>
@@ -12,11 +14,16 @@ internal sealed class Rollout(SwarmRun run)
     /// <summary>Whether any process has ever got the next release.</summary>
     public bool HasBegun { get; private set; }
 
+    public bool IsUpgraded => Site.Members[0].HasNextRelease;
+
     private Site Site => run.Site;
 
-    private bool IsUpgraded => Site.Members[0].HasNextRelease;
+    private bool HasFailed => Site.Members.Exists(node => node.Has(AlarmKind.UpgradeFailed));
 
-    private bool HasFailed => Site.Members.Exists(node => node.Alarms.Any(alarm => alarm.Kind == AlarmKind.UpgradeFailed));
+    /// <summary>Whether an active state machine is below the level of its program.</summary>
+    public static bool HasLowerLevel(RaftStatus status) =>
+        (status.FeatureLevel > 0 && status.FeatureLevel < status.Node.MaxFeatureLevel)
+        || status.Node.Parts.Any(part => part.FeatureLevel > 0 && part.FeatureLevel < part.MaxFeatureLevel);
 
     public void RestartEach() => Roll(Site.Deployed, _ => { });
 
@@ -25,18 +32,22 @@ internal sealed class Rollout(SwarmRun run)
         if (IsUpgraded) return;
 
         Deploy(isNext: true, Limit);
-        if (incident.Random.NextBool(0.3))
+        run.Operator.RequireStatus("see the held upgrade", status => status.UpgradeDescription is not null || !HasLowerLevel(status));
+        if (incident.Random.NextBool(0.4))
         {
             run.Story.Add("the operator restarts the nodes without the limit of the feature level");
             Roll(Site.Members, node => node.FeatureLevelLimit = null);
+            run.Operator.RequireStatus(
+                "see the levels rise", status => !HasLowerLevel(status) || Site.HasFeatureLevelLimit, unless: FailsAsExpected);
         }
 
         run.Story.Add("the operator finishes the upgrade");
-        var mayFail = incident.Trouble.Alarms.Contains(AlarmKind.UpgradeFailed);
-        run.Operator.Require("finish the upgrade", operations => operations.FinishUpgradeAsync(), unless: () => mayFail && HasFailed);
+        run.Operator.Require("finish the upgrade", operations => operations.FinishUpgradeAsync(), unless: FailsAsExpected);
 
         // A later recovery may go back to the old level, and must not be held there.
         foreach (var node in Site.Members) node.FeatureLevelLimit = null;
+
+        bool FailsAsExpected() => incident.Trouble.Alarms.Contains(AlarmKind.UpgradeFailed) && HasFailed;
     }
 
     public void RollBack(Incident incident, bool holdsLevel)

@@ -1,3 +1,5 @@
+using RxRaft.Protocol;
+
 namespace RxRaft.Testing;
 
 /// <summary>Begins and ends the troubles of a run.</summary>
@@ -5,14 +7,20 @@ internal sealed class TroubleSchedule(SwarmRun run, List<PlannedTrouble> plan)
 {
     private static readonly TimeSpan MinLength = TimeSpan.FromMinutes(1), NoLimit = TimeSpan.FromDays(1);
 
-    private readonly Queue<PlannedTrouble> faults = new(plan.Where(planned => !planned.Trouble.IsProcedure));
+    private readonly Queue<PlannedTrouble> faults =
+        new(plan.Where(planned => planned is { Phase: TroublePhase.Main, Trouble.IsProcedure: false }));
     private TimeSpan? start;
+    private TimeSpan? operatorIdleSince = TimeSpan.Zero;
 
     public IReadOnlyList<PlannedTrouble> Plan => plan;
 
     /// <summary>The time until no machine suffers from a trouble that has ended. Zero or negative if none does.</summary>
     public TimeSpan RemainingAftermath =>
-        Site.Incidents.Except(Active).Select(ended => ended.EndedAt + ended.Aftermath - run.Now).DefaultIfEmpty().Max();
+        Site.Incidents.Except(Active).Select(ended => ended.OverAt - run.Now).DefaultIfEmpty().Max();
+
+    /// <summary>When a trouble or the operator has last changed something. In the future during an aftermath.</summary>
+    public TimeSpan ChangedAt => Site.Incidents.Aggregate(
+        operatorIdleSince ?? run.Now, (last, incident) => Durations.Max(last, incident.IsActive ? incident.StartedAt : incident.OverAt));
 
     /// <summary>Whether faults that are due must wait for the end of the current procedure.</summary>
     private bool IsSuspended { get; set; }
@@ -25,17 +33,44 @@ internal sealed class TroubleSchedule(SwarmRun run, List<PlannedTrouble> plan)
     public void Play()
     {
         start = run.Now;
-        foreach (var procedure in plan.Where(planned => planned.Trouble.IsProcedure))
+        PlayExtras(TroublePhase.First);
+        foreach (var procedure in plan.Where(planned => planned is { Phase: TroublePhase.Main, Trouble.IsProcedure: true }))
         {
             run.WaitUntil(() => HasCome(procedure.At), NoLimit);
-            var incident = new Incident(run, procedure, target: null, new(procedure.Seed));
-            Site.Incidents.Add(incident);
-            run.Story.Add($"{incident}");
-            procedure.Trouble.Begin(incident);
-            incident.End();
-            IsSuspended = false;
+            Perform(procedure);
         }
-        run.WaitUntil(() => HasCome(MinLength) && faults.Count == 0 && Active.All(incident => incident.Duration is null), NoLimit);
+        run.WaitUntil(() => HasCome(MinLength) && faults.Count == 0 && HaveShortOnesEnded(), NoLimit);
+        EndAll(incident => incident.Trouble == Troubles.Ambush);
+        PlayExtras(TroublePhase.Last);
+    }
+
+    /// <returns>Whether the plan has any such troubles.</returns>
+    public bool PlayExtras(TroublePhase phase)
+    {
+        var extras = plan.FindAll(planned => planned.Phase == phase);
+        foreach (var planned in extras)
+        {
+            if (planned.Trouble.IsProcedure) Perform(planned);
+            else Begin(planned);
+            run.WaitUntil(HaveShortOnesEnded, NoLimit);
+            run.Wait(RemainingAftermath);
+        }
+        return extras is not [];
+    }
+
+    /// <summary>Begins a short fault that the plan does not have.</summary>
+    /// <param name="cause">The incident that has decided so.</param>
+    public void Strike(Incident cause, Trouble trouble, SwarmProcess target, TimeSpan duration)
+    {
+        if (!IsSuspended) Begin(cause.Plan with { Trouble = trouble with { Targets = process => process == target }, Duration = duration });
+    }
+
+    /// <summary>Lets the operator work. Meanwhile the troubles alone do not say what the status must be.</summary>
+    public void Operate(Action work)
+    {
+        operatorIdleSince = null;
+        work();
+        operatorIdleSince = run.Now;
     }
 
     public void Tick()
@@ -72,6 +107,8 @@ internal sealed class TroubleSchedule(SwarmRun run, List<PlannedTrouble> plan)
 
     public void EndAll(Predicate<Incident> match) => Active.FindAll(match).ForEach(incident => incident.End());
 
+    private bool HaveShortOnesEnded() => Active.TrueForAll(incident => incident.Duration is null);
+
     private bool HasCome(TimeSpan time) => run.Now >= start + time;
 
     private bool LeavesEnoughHealthy(List<Incident> incidents)
@@ -81,10 +118,20 @@ internal sealed class TroubleSchedule(SwarmRun run, List<PlannedTrouble> plan)
         return 2 * sickVoters < Site.Members.Count && Site.Deployed.All(process => healthy.Exists(other => other.Group == process.Group));
     }
 
+    private void Perform(PlannedTrouble procedure)
+    {
+        var incident = new Incident(run, procedure, target: null, new(procedure.Seed));
+        Site.Incidents.Add(incident);
+        run.Story.Add($"{incident}");
+        Operate(() => procedure.Trouble.Begin(incident));
+        incident.End();
+        IsSuspended = false;
+    }
+
     private void Begin(PlannedTrouble planned)
     {
         var random = new SeededRandom(planned.Seed);
-        var target = ChooseTarget(planned.Trouble, random.Fork());
+        var target = ChooseTarget(planned, random.Fork());
         if (target is null && planned.Trouble.Targets is not null) return;
 
         // The end of the first would also undo the second.
@@ -98,11 +145,11 @@ internal sealed class TroubleSchedule(SwarmRun run, List<PlannedTrouble> plan)
     }
 
     /// <remarks>Each process gets a random rank, so that the choice seldom changes when other troubles are left out.</remarks>
-    private SwarmProcess? ChooseTarget(Trouble trouble, SeededRandom random)
+    private SwarmProcess? ChooseTarget(PlannedTrouble planned, SeededRandom random)
     {
-        if (trouble.Targets is not { } isTarget) return null;
+        if (planned.Trouble.Targets is not { } isTarget) return null;
 
-        var preferred = random.NextBool(0.25) ? Site.Leader : null;
+        var preferred = random.NextBool(planned.LeaderProbability) ? Site.Leader : null;
         var ranked = Site.Processes.OrderBy(process => (process != preferred, random.NextUInt64())).ToList();
         return ranked.Find(process => process.IsDeployed && isTarget(process));
     }

@@ -18,6 +18,12 @@ public static class Troubles
     /// <summary>A node crashes between two effects of a step, or in a write.</summary>
     public static Trouble CrashWithinStep { get; } = new("crash within a step", Faults.CrashWithinStep);
 
+    /// <summary>A node is killed or cut off during a change of members, an upgrade, a transfer, or the receipt of a snapshot.</summary>
+    public static Trouble Ambush { get; } = new("ambush", Faults.WaitInAmbush) { CanLast = true, Weight = 0.1 };
+
+    /// <summary>The leader hears nothing until its lease has ended, but mostly stays the leader. Its clients must reconnect.</summary>
+    public static Trouble Hiccup { get; } = new("hiccup", Faults.InterruptLeader);
+
     /// <summary>A process dies 1 to 4 s after each start.</summary>
     public static Trouble CrashLoop { get; } =
         new("crash loop", Faults.KillAfterEachStart) { Targets = _ => true, CanLast = true, Alarms = Unreachable };
@@ -41,6 +47,9 @@ public static class Troubles
     /// <summary>A process is cut off from all others.</summary>
     public static Trouble Isolation { get; } =
         new("isolation", Faults.Isolate) { Targets = _ => true, CanLast = true, Weight = 2, Alarms = Unreachable };
+
+    /// <summary>Every few seconds, a process is cut off for about a second, or loses its connections between clients and nodes.</summary>
+    public static Trouble FlappingNetwork { get; } = new("flapping network", Faults.Flap) { Targets = _ => true, Weight = 2 };
 
     /// <summary>A node is cut off from the other nodes, while clients reach both sides.</summary>
     public static Trouble Partition { get; } = new("network partition", Faults.Partition)
@@ -93,6 +102,9 @@ public static class Troubles
         Alarms = OutOfSpace,
     };
 
+    /// <summary>All nodes run out of disk space together, as they do with equal disks.</summary>
+    public static Trouble AllDisksFull { get; } = new("all disks full", Faults.FillAllDisks);
+
     /// <summary>Each write of a node takes from 0.1 to 25 s.</summary>
     public static Trouble SlowDisk { get; } = new("slow disk", Faults.SlowDownDisk)
     {
@@ -116,12 +128,23 @@ public static class Troubles
     /// <summary>One process gets 1,000 to 3,000 requests at once, while each command takes 6 ms at every node.</summary>
     public static Trouble Burst { get; } = new("burst of requests", Faults.SendBurst) { IsPossible = swarm => swarm.Requests is not [] };
 
-    /// <summary>The operator transfers the leadership.</summary>
-    public static Trouble LeadershipTransfer { get; } = new("leadership transfer", incident => incident.Run.Operator.TransferLeadership())
+    /// <summary>The operator transfers the leadership, mostly to a node that has led before or has had a trouble.</summary>
+    public static Trouble LeadershipTransfer { get; } = new("leadership transfer", incident => incident.Run.Operator.Transfer(incident))
     {
         IsProcedure = true,
         IsPossible = HasThreeNodes,
     };
+
+    /// <summary>The operator transfers the leadership to a voter that has just been cut off, so the leader has to give up.</summary>
+    public static Trouble FailedTransfer { get; } = new("failed transfer", incident => incident.Run.Operator.TransferToIsolated(incident))
+    {
+        IsProcedure = true,
+        IsPossible = HasThreeNodes,
+    };
+
+    /// <summary>The operator revokes the lease of a lock or of a worker, if there is one.</summary>
+    public static Trouble RevokedLease { get; } =
+        new("revoked lease", incident => incident.Run.Operator.RevokeLease(incident)) { IsProcedure = true };
 
     /// <summary>The operator takes a snapshot at each node.</summary>
     public static Trouble Snapshots { get; } = new("snapshots", incident => incident.Run.Operator.TakeSnapshots()) { IsProcedure = true };
@@ -129,6 +152,9 @@ public static class Troubles
     /// <summary>A bit flips in the snapshot of a node, which often restarts with it.</summary>
     public static Trouble DamagedSnapshot { get; } =
         new("damaged snapshot", Disasters.DamageSnapshot) { IsProcedure = true, IsPossible = HasThreeNodes };
+
+    /// <summary>A running node finds a damaged file of its log, and the operator replaces it.</summary>
+    public static Trouble DamagedLog { get; } = new("damaged log", Disasters.DamageLog) { IsProcedure = true, IsPossible = HasThreeNodes };
 
     /// <summary>The operator restarts one process at a time, and asks before each node whether it may stop.</summary>
     public static Trouble RollingRestart { get; } =
@@ -138,7 +164,7 @@ public static class Troubles
     public static Trouble FullRestart { get; } =
         new("full restart", incident => incident.Run.Operator.RestartAll()) { IsProcedure = true };
 
-    /// <summary>The operator adds a new voter, and removes an old one.</summary>
+    /// <summary>The operator adds a new voter, and removes an old one. Either may be down at first, or be a learner for a while.</summary>
     public static Trouble MemberChange { get; } =
         new("change of members", incident => incident.Run.Operator.ExchangeMember(incident)) { IsProcedure = true, NeedsSpareNode = true };
 
@@ -172,12 +198,13 @@ public static class Troubles
         Crash, Kill, Stop, CrashWithinStep, Outage, Pause, Suspend, Isolation, Partition, OneWayCut, LossyNetwork, SlowHandshakes,
         SlowDisk, WrongClock, LeadershipTransfer, Snapshots, RollingRestart, FullRestart, MemberChange, LostDisk,
         CrashLoop, LowDisk, FullDisk, StalledApply, DamagedSnapshot, ReusedAddress,
+        FlappingNetwork, AllDisksFull, FailedTransfer, DamagedLog, Ambush, Hiccup,
     ];
 
     /// <summary>All built-in troubles except <see cref="RollbackWithoutLimit"/>, which is a mistake with most releases.</summary>
     public static IReadOnlyList<Trouble> All { get; } =
     [
-        .. Default, Burst, Upgrade, Rollback, Restore, Recovery, CopyForTests,
+        .. Default, Burst, RevokedLease, Upgrade, Rollback, Restore, Recovery, CopyForTests,
     ];
 
     private static bool HasThreeNodes(SwarmDefinition swarm) => swarm.Nodes!.Count >= 3;

@@ -1,0 +1,82 @@
+using RxRaft.Protocol;
+
+namespace RxRaft.Testing;
+
+/// <summary>Checks at all times that each node has the alarms that its machine calls for, and loses them with their cause.</summary>
+/// <remarks>Without this judge, one report could stand in for another, and a remedy could hide an alarm that never ends.</remarks>
+internal sealed class AlarmJudge(Site site)
+{
+    private static readonly TimeSpan SampleInterval = TimeSpan.FromSeconds(1), UnreachableTime = TimeSpan.FromMinutes(1);
+    private static readonly AlarmKind[] Kinds = Enum.GetValues<AlarmKind>();
+
+    /// <summary>The number of samples in a row in which an alarm was wrong. A pause of the process does not count.</summary>
+    private readonly Dictionary<(SwarmProcess Node, int Start, AlarmKind Kind, bool IsRaised), int> mistakes = [];
+    private TimeSpan nextSample;
+
+    public void Tick()
+    {
+        if (site.Cluster.Now < nextSample) return;
+
+        nextSample = site.Cluster.Now + SampleInterval;
+        foreach (var node in site.Members.Where(node => node is { RunningNode: not null, IsEnabled: true, IsPaused: false }))
+        {
+            var state = site.Cluster.GetState(node.Node);
+            foreach (var kind in Kinds)
+            {
+                var isRaised = state.HasAlarm(kind);
+                Record(node, kind, isRaised, isWrong: isRaised ? !IsPossible(kind, node, state) : IsDue(kind, node, state));
+            }
+        }
+    }
+
+    /// <summary>For how many seconds an alarm may be missing, or may outlast its cause.</summary>
+    private static int GetLimit(AlarmKind kind) => kind == AlarmKind.WallClockDisagrees ? 45 : 10;
+
+    private bool WasPaused(SwarmProcess node) => site.Incidents.Exists(incident =>
+        incident.Target == node && (incident.Trouble == Troubles.Pause || incident.Trouble == Troubles.Suspend));
+
+    private bool IsDue(AlarmKind kind, SwarmProcess node, NodeState state) => kind switch
+    {
+        AlarmKind.LowDiskSpace => node.Storage.Space.Value >= DiskSpace.Low,
+        AlarmKind.SnapshotFailed => node.Storage is { HasRefusedSnapshot: true, Space.Value: DiskSpace.Exhausted },
+        AlarmKind.SnapshotDamaged => node.Storage is { HasFoundDamagedSnapshot: true, ExtraLatency.Ticks: 0 },
+        AlarmKind.WritesStalled => node.Storage.CurrentWriteDuration > state.StorageStallTimeout / 2,
+        AlarmKind.TimeoutsTooShort => node.Storage.SlowWriteCount >= 5 && state.Settings.MinElectionTimeout <= TimeSpan.FromSeconds(2),
+        AlarmKind.StateMachineStalled => node.Has(Troubles.StalledApply) && state.LastApplied < state.CommitIndex
+            && state.StateMachine.Stall.ForAll(work => !work.IsExpected) && !state.HasAlarm(AlarmKind.ApplyStopped),
+        AlarmKind.MemberUnreachable => node.Uptime > UnreachableTime && !WasPaused(node)
+            && site.Members.Exists(other => other.Downtime > UnreachableTime && state.Configuration.IsVoter(other.Node)),
+        AlarmKind.RestoreUnconfirmed => state is { IsServicePaused: true, Role: Role.Leader },
+        _ => false,
+    };
+
+    private bool IsPossible(AlarmKind kind, SwarmProcess node, NodeState state) => kind switch
+    {
+        AlarmKind.LowDiskSpace => IsDue(kind, node, state),
+        AlarmKind.SnapshotDamaged => node.Storage.IsSnapshotDamaged,
+        AlarmKind.LogDamaged => node.Storage.IsLogDamaged,
+        AlarmKind.WritesStalled => site.Incidents.Exists(incident => incident.IsActive || incident.OverAt > site.Cluster.Now),
+        AlarmKind.StateMachineStalled => node.Has(Troubles.StalledApply) || site.Has(Troubles.Burst),
+        AlarmKind.WallClockDisagrees => !node.IsHealthy || 2 * site.Members.Count(member => member.IsHealthy) <= site.Members.Count,
+        AlarmKind.OutboxStuck or AlarmKind.OutboxPaused or AlarmKind.PartitionsUnserved => state.Role is Role.Leader,
+        AlarmKind.TimerStuck => state.Role is Role.Leader || node.Has(Troubles.StalledApply),
+        AlarmKind.StateDiverged => site.Incidents.Exists(incident => incident.Trouble.Alarms.Contains(kind)),
+        _ => true,
+    };
+
+    private void Record(SwarmProcess node, AlarmKind kind, bool isRaised, bool isWrong)
+    {
+        var key = (node, node.StartCount, kind, isRaised);
+        mistakes.Remove(key with { isRaised = !isRaised });
+        mistakes.Remove(key, out var seconds);
+        if (!isWrong) return;
+
+        mistakes[key] = seconds + 1;
+        if (seconds < site.Slowness * GetLimit(kind)) return;
+
+        var (rule, detail) = isRaised
+            ? ($"{kind} has a cause", $"{node} has said for {seconds} s: {node.Alarms.First(alarm => alarm.Kind == kind).Message}")
+            : ($"{kind} is raised", $"{node} has had its cause for {seconds} s");
+        site.Story.Fail(SwarmJudge.Honesty, rule, detail);
+    }
+}

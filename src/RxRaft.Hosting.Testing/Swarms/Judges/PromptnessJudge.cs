@@ -1,0 +1,47 @@
+using RxRaft.Protocol;
+
+namespace RxRaft.Testing;
+
+/// <summary>Checks short times, such as those of concepts/guarantees.md, whenever the troubles and the leader stay the same.</summary>
+internal sealed class PromptnessJudge(SwarmRun run)
+{
+    private static readonly TimeSpan SampleInterval = TimeSpan.FromSeconds(0.5);
+
+    /// <summary>The leader needs 3 s to decide, and may wait 5 s for its outbox. An attempt before may have failed.</summary>
+    private static readonly TimeSpan HandoverLimit = TimeSpan.FromSeconds(14);
+
+    private readonly ClusterTruth truth = new(run.Site);
+    private TimeSpan nextSample, uncertainAt, fitAt;
+
+    private Site Site => run.Site;
+
+    public void Tick()
+    {
+        if (run.Now < nextSample || Site.Elections is not [.., var election]) return;
+
+        nextSample = run.Now + SampleInterval;
+        var changedAt = Durations.Max(run.Schedule.ChangedAt, election.At);
+        if (Site.Leader is not { } leader || !MustHandOver(leader)) fitAt = run.Now;
+        var sickTime = run.Now - Durations.Max(changedAt, fitAt);
+        if (sickTime > Site.Slowness * HandoverLimit) Fail("a sick leader hands over", sickTime, $"{Site.Leader} leads");
+
+        if (!truth.MustServe) uncertainAt = run.Now;
+        foreach (var (rule, limit) in Site.Swarm.Definition.PromptGoals)
+            if (rule.MeasureBreach(run, since: Durations.Max(changedAt, uncertainAt)) > limit) Fail(rule.Name, limit, rule.Describe());
+    }
+
+    private bool MustHandOver(SwarmProcess leader)
+    {
+        if (Site.Members.Count < 3 || !Site.Members.TrueForAll(node => node == leader || truth.IsWell(node))) return false;
+
+        // For a slow disk alone, it does not hand over to voters whose own work has failed, or that have the priority 0.
+        var state = Site.Cluster.GetState(leader.Node);
+        var hasStalledDisk = leader.Storage.CurrentWriteDuration > state.Settings.MaxElectionTimeout
+            && state.CommitIndex > state.DurableIndex && !run.Story.Alarms.Contains(AlarmKind.LeaderWorkStuck)
+            && state.GetOtherVoters().Exists(voter => LeaderPreference.GetPriority(state, voter) > 0);
+        return hasStalledDisk || truth.Unavailable.Contains(leader);
+    }
+
+    private void Fail(string rule, TimeSpan limit, string detail) =>
+        run.Story.Fail(SwarmJudge.Progress, rule, $"it was false for {Story.Format(limit)}, while nothing changed. {detail}".TrimEnd());
+}

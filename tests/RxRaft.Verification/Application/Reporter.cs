@@ -1,0 +1,45 @@
+using System.Linq;
+using System.Threading;
+using System.Threading.Tasks;
+using RxRaft.Hosting;
+
+namespace RxRaft.Verification.Application;
+
+/// <summary>A group with one worker, in the last client. When that dies, only an alarm can help.</summary>
+internal sealed class Reporter(Shop shop)
+{
+    private static readonly Trouble[] Deaths = [Troubles.Crash, Troubles.Kill, Troubles.Pause, Troubles.Isolation];
+
+    private Job? latest;
+    private int dataLossesAtWork;
+
+    private SwarmProcess Client => shop.Swarm.Processes[^1];
+
+    public static void AddTo(Shop shop) => new Reporter(shop).AddRules();
+
+    private void AddRules()
+    {
+        shop.Register((_, raft) => raft.AddWorkers());
+        shop.RepairProcessesAt(AlarmKind.PartitionsUnserved);
+        shop.ExpectProgress("a single worker works", shop.AddJob(process => process == Client, JoinAsync), job => job.HasWaitedFor(3));
+        shop.ExpectAlarm(AlarmKind.PartitionsUnserved, "the death of the last worker", HasDied, promptSeconds: 52);
+    }
+
+    private bool HasDied() => latest is { IsStopping: false, ServedAt.Ticks: > 0 } && dataLossesAtWork == shop.DataLossCount
+        && shop.FindRecent(TimeSpan.Zero).Any(incident => Deaths.Contains(incident.Trouble) && incident.Process == Client);
+
+    private async Task JoinAsync(Job job)
+    {
+        if (job.IsStopping) return;
+
+        latest = job;
+        await using var group = job.Get<RaftWorkers>().Join("reporters", partitions: 1);
+        await group.RunWhileOwnerAsync((_, stop) => WorkAsync(job, stop), job.Stopping);
+    }
+
+    private async Task WorkAsync(Job job, CancellationToken stop)
+    {
+        dataLossesAtWork = shop.DataLossCount;
+        for (; !stop.IsCancellationRequested; await job.WaitAsync(1, stop)) job.ServedAt = shop.Swarm.Now;
+    }
+}

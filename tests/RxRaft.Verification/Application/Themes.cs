@@ -1,0 +1,27 @@
+using System.Linq;
+
+namespace RxRaft.Verification.Application;
+
+/// <summary>Troubles that have most to find together. Among sixty kinds, chance alone would seldom combine two given ones.</summary>
+internal static class Themes
+{
+    /// <summary>Each has parts of the names of its troubles.</summary>
+    private static readonly string[][] All =
+    [
+        ["stop", "kill", "crash", "isolation", "network partition"],
+        ["all disks full", "work throws in", "stop", "crash loop", "revoked"],
+        ["ignores its token", "outage", "flapping", "change of members", "stop"],
+        ["mail server", "done command", "transfer", "flapping", "all disks full"],
+        ["wrong clock", "outage", "timer", "failed transfer"],
+        ["restore", "recovery", "change of members", "upgrade to", "invalid setting"],
+        ["isolation", "full disk", "damaged snapshot", "out of memory", "lossy", "stalled"],
+        ["slow disk", "burst", "one-way cut", "slow handshakes", "lost disk"],
+    ];
+
+    /// <summary>Returns a function that gives the troubles of one theme, or of none, a high weight.</summary>
+    public static Func<Trouble, Trouble> Choose(Shop shop)
+    {
+        var theme = shop.Random.NextBool(0.6) ? shop.Choose<string[]>(All) : [];
+        return trouble => theme.Any(trouble.Name.Contains) ? trouble with { Weight = 25 } : trouble;
+    }
+}
