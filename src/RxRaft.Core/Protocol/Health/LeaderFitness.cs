@@ -24,6 +24,9 @@ internal static class LeaderFitness
     /// <summary>Work that fails at each start has its alarm much earlier than this after an election.</summary>
     private static readonly TimeSpan MinHealthyLeadership = TimeSpan.FromMinutes(1);
 
+    /// <summary>Failing work needs this long for its alarm anyway, so a voter that keeps running gets the work no later.</summary>
+    private static readonly TimeSpan MinUptime = TimeSpan.FromSeconds(10);
+
     /// <summary>Raises or ends an alarm of the runtime, and records when that for leader work begins.</summary>
     public static Transition OnAlarmChanged(NodeState state, AlarmKind kind, Option<string> message)
     {
@@ -89,6 +92,10 @@ internal static class LeaderFitness
     private static bool HasNewFailure(NodeState state) => state.Now >= state.Preference.FailedWorkUntil
         && state.Preference.WorkAlarmSince - state.Preference.LeaderSince >= MinHealthyLeadership;
 
+    /// <summary>Such a voter forgets its failures at each start. It would get the work again and again, and no alarm would last.</summary>
+    private static bool MayBeInCrashLoop(NodeState state, Leader leader, NodeId voter) =>
+        state.Now < state.Preference.FailedWorkUntil && leader.Health.Find(voter).ForAll(one => state.Now - one.HealthySince < MinUptime);
+
     private static bool MayTakeOver(NodeState state, Leader leader, NodeId follower) =>
         state.Configuration.IsVoter(follower) && !LeadershipTransfer.HasTriedRecently(state, leader, follower)
         && !leader.FollowersShortOfSpace.ContainsKey(follower) && leader.Followers[follower].Applied.Load != StateMachineLoad.Blocked;
@@ -113,7 +120,7 @@ internal static class LeaderFitness
             // If the quorum needs this disk, another leader would wait for it, too.
             Impairment.StalledDisk => wouldStay && state.CommitIndex > state.DurableIndex && SlowStorage.IsFast(state, leader, node),
 
-            Impairment.FailingWork => wouldStay && Availability.IsAvailable(state, node),
+            Impairment.FailingWork => wouldStay && Availability.IsAvailable(state, node) && !MayBeInCrashLoop(state, leader, node),
 
             // Indexes cannot show this: under full load, a follower that is only a little faster gets just as far ahead.
             Impairment.SaturatedStateMachine => wouldStay && isAhead && follower.Load == StateMachineLoad.Low,

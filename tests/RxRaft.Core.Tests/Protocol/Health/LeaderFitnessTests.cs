@@ -52,6 +52,18 @@ public sealed class LeaderFitnessTests
     }
 
     [Fact]
+    public void Leader_that_has_got_its_failing_work_back_passes_it_only_to_a_voter_that_has_run_for_ten_seconds()
+    {
+        var start = FailingLeader.Now;
+        var remembering = FailingLeader with { Preference = FailingLeader.Preference with { FailedWorkUntil = MonotonicTime.Never } };
+
+        var step = Report(remembering, applied: 1);
+        while (!StartsTransfer(step) && step.State.Now < start + Ms(20_000)) step = Report(step.State, applied: 1);
+
+        Assert.InRange(step.State.Now - start, Ms(9_500), Ms(11_000));
+    }
+
+    [Fact]
     public void Voter_that_is_ahead_but_before_the_stalled_command_is_no_target() =>
         Assert.False(StartsTransfer(Report(Leader.Process(Stalled).State, applied: 3)));
 
