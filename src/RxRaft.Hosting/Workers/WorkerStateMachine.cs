@@ -112,8 +112,11 @@ internal sealed class WorkerStateMachine(int maxMembers = 2_000, int maxGroups =
     {
         var due = table.Groups.Where(group => group.Value.NextReview <= context.ElapsedTime);
         var reviewed = due.Aggregate(table, (current, group) => Rebalance(current, group.Key, group.Value, context));
-        return reviewed with { NextReview = reviewed.Groups.Values.Select(one => one.NextReview).DefaultIfEmpty(TimeSpan.MaxValue).Min() };
+        return reviewed with { NextReview = FindNextReview(reviewed.Groups) };
     }
+
+    private static TimeSpan FindNextReview(ImmutableSortedDictionary<string, GroupState> groups) =>
+        groups.Values.Select(group => group.NextReview).DefaultIfEmpty(TimeSpan.MaxValue).Min();
 
     private static (WorkerTable, WorkerResult) ApplyToLeases(WorkerTable table, LeaseCommand command, ApplyContext context)
     {
@@ -141,11 +144,15 @@ internal sealed class WorkerStateMachine(int maxMembers = 2_000, int maxGroups =
         var ownLoads = SumShares(before);
         var (group, leases) = new GroupBalancer(changed, table.Leases, GetOtherLoad, context).Run();
         var isForgotten = group.Members.IsEmpty && group.KeptUntil <= context.ElapsedTime;
-        return new(leases, isForgotten ? table.Groups.Remove(name) : table.Groups.SetItem(name, group), table.Revision + 1)
+        var groups = isForgotten ? table.Groups.Remove(name) : table.Groups.SetItem(name, group);
+
+        // While a timer is set, the leader keeps writing the time to the log. So a review that is no longer needed must not stay.
+        var isReviewMoved = before?.NextReview != group.NextReview;
+        return new(leases, groups, table.Revision + 1)
         {
             MembersRevision = table.MembersRevision + (before?.Members.Count == group.Members.Count ? 0 : 1),
             Loads = ReplaceShares(table.Loads, ownLoads, SumShares(group)),
-            NextReview = isForgotten ? table.NextReview : Durations.Min(table.NextReview, group.NextReview),
+            NextReview = isReviewMoved ? FindNextReview(groups) : table.NextReview,
         };
 
         int GetOtherLoad(Guid holder) => table.Loads.GetValueOrDefault(holder) - ownLoads.GetValueOrDefault(holder);

@@ -228,6 +228,21 @@ public sealed class SickWorkerTests : IDisposable
     }
 
     [Fact]
+    public void Log_is_idle_again_when_a_group_without_members_has_got_one()
+    {
+        var worker = fleet.Add("a");
+        fleet.Kill(worker);
+        fleet.Advance(15);
+        fleet.Cluster.Restart(worker);
+        fleet.Advance(15);
+        var before = fleet.Cluster.GetState(new(1)).Log.LastIndex;
+
+        fleet.Advance(70);
+
+        Assert.Equal(before, fleet.Cluster.GetState(new(1)).Log.LastIndex);
+    }
+
+    [Fact]
     public void Group_whose_workers_have_all_died_raises_the_alarm_and_shows_in_the_metric()
     {
         var worker = fleet.Add("a");
