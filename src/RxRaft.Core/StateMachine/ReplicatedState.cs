@@ -43,6 +43,17 @@ public static class ReplicatedState
         IStateMachine<TState, TCommand, TResult> stateMachine) =>
         new(LogIndex.Zero, stateMachine.InitialState, SessionTable<TResult>.Empty);
 
+    /// <summary>Creates the state of a state machine that was not yet active in a snapshot.</summary>
+    /// <param name="clocks">Those of the snapshot.</param>
+    internal static ReplicatedState<TState, TResult> CreateInactive<TState, TCommand, TResult>(
+        IStateMachine<TState, TCommand, TResult> stateMachine, Snapshot snapshot, ApplyContext clocks) => CreateInitial(stateMachine) with
+        {
+            LastApplied = snapshot.LastIncluded.Index,
+            ElapsedTime = clocks.ElapsedTime,
+            WallClock = clocks.WallClock,
+            AwaitsRestore = snapshot.Configuration.Metadata.RestoreIndex > LogIndex.Zero,
+        };
+
     /// <summary>Applies the next entry.</summary>
     /// <returns>The new replicated state, and the outcome for the client if the entry is a command.</returns>
     /// <exception cref="InvariantViolationException">The entry is not the next one.</exception>

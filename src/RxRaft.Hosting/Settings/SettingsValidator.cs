@@ -27,9 +27,8 @@ internal sealed class SettingsValidator(IServiceProvider services, IServiceColle
     /// <summary>Says which key of a command makes options invalid; null if none does.</summary>
     public string? FindProblem(SettingsState state, SettingsCommand command)
     {
-        var own = provider.Select(state);
-        var before = own.Values;
-        var after = provider.Select(SettingsStateMachine.Instance.Apply(state, command, context: default).State).Values;
+        var before = SelectValues(state);
+        var after = SelectValues(SettingsStateMachine.Instance.Apply(state, command, context: default).State);
         var keys = SettingsState.FindChangedKeys(before, after);
         foreach (var options in FindAffectedOptions(keys))
         {
@@ -37,9 +36,12 @@ internal sealed class SettingsValidator(IServiceProvider services, IServiceColle
             if (trial.Failure is null) continue;
 
             // Options that lack a required value may need several changes to become valid. But each value must be readable.
-            var becomesUnreadable = trial.Failure is not OptionsValidationException
-                && Bind(options, before).Failure is OptionsValidationException;
-            if ((becomesUnreadable ? before : FindValidValues(options, own)) is not { } valid) continue;
+            var current = Bind(options, before);
+            var becomesUnreadable = trial.Failure is not OptionsValidationException && current.Failure is OptionsValidationException;
+            var valid = current.Failure is null || becomesUnreadable
+                ? before
+                : provider.BindLastValid(provider.Select(state), current.ReadSections, options.Create)?.Valid;
+            if (valid is null) continue;
 
             // Options that are invalid already must not refuse a change of another key, nor a part of their correction.
             var changed = SettingsState.Overwrite(valid, keys.Select(key => new Setting(key, after.GetValueOrDefault(key))));
@@ -89,12 +91,8 @@ internal sealed class SettingsValidator(IServiceProvider services, IServiceColle
         IReadOnlySet<string> Extend(IReadOnlySet<string> known) => known.Concat(binding.ReadSections).ToHashSet(SettingsKeys.Comparer);
     }
 
-    /// <summary>Returns the values that the options have in this state; null if they accept none.</summary>
-    private SettingValues? FindValidValues(BoundOptions options, SettingsState state)
-    {
-        var latest = Bind(options, state.Values);
-        return latest.Failure is null ? state.Values : provider.BindLastValid(state, latest.ReadSections, options.Create)?.Valid;
-    }
+    /// <remarks>Selecting the history would walk through all of it.</remarks>
+    private SettingValues SelectValues(SettingsState state) => provider.Select(state with { History = [] }).Values;
 
     /// <summary>Returns the changed key without which the values would be valid, or else the first that the options may read.</summary>
     private string? FindCause(BoundOptions options, SettingValues valid, SettingValues invalid, IReadOnlySet<string> sections)

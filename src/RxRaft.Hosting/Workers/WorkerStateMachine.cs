@@ -15,7 +15,7 @@ internal sealed record WorkerTable(LeaseTable Leases, ImmutableSortedDictionary<
     /// <summary>For each holder of leases, and so for each process, the sum of its shares in all groups.</summary>
     public ImmutableSortedDictionary<Guid, int> Loads { get; init; } = ImmutableSortedDictionary<Guid, int>.Empty;
 
-    /// <summary>No <see cref="GroupState.NextReview"/> is earlier.</summary>
+    /// <summary>The earliest <see cref="GroupState.NextReview"/>.</summary>
     public TimeSpan NextReview { get; init; } = TimeSpan.MaxValue;
 
     public MemberState? Find(MemberKey key) => Groups.GetValueOrDefault(key.Group)?.Members.GetValueOrDefault(key.Id);
@@ -60,9 +60,9 @@ internal sealed class WorkerStateMachine(int maxMembers = 2_000, int maxGroups =
     public override (WorkerTable State, WorkerResult Result) Apply(WorkerTable state, WorkerCommand command, ApplyContext context)
     {
         var table = state with { Leases = state.Leases.Advance(context) };
-        return command switch
+        var (next, result) = command switch
         {
-            WorkerCommand.Join join when FindProblem(table, join) is { IsSome: true } problem => (table, new(problem)),
+            WorkerCommand.Join join when FindProblem(table, join) is { IsSome: true } problem => (table, new WorkerResult(problem)),
             WorkerCommand.Join join => (Join(MakeRoom(table, join.Member.Group), join, context), WorkerResult.Done),
             WorkerCommand.Report report => (Report(table, report, context), WorkerResult.Done),
             WorkerCommand.Leave(var member) => (Leave(table, member, context), WorkerResult.Done),
@@ -71,6 +71,9 @@ internal sealed class WorkerStateMachine(int maxMembers = 2_000, int maxGroups =
             WorkerCommand.ForLeases(var inner) => ApplyToLeases(table, inner, context),
             _ => throw Unreachable.Case(command),
         };
+
+        // While a timer is set, the leader keeps writing the time to the log. So a review that is no longer needed must not stay.
+        return (next.Groups == table.Groups ? next : next with { NextReview = FindNextReview(next.Groups) }, result);
     }
 
     /// <remarks>Half a surrogate pair does not survive the encoding.</remarks>
@@ -111,8 +114,7 @@ internal sealed class WorkerStateMachine(int maxMembers = 2_000, int maxGroups =
     private static WorkerTable Review(WorkerTable table, ApplyContext context)
     {
         var due = table.Groups.Where(group => group.Value.NextReview <= context.ElapsedTime);
-        var reviewed = due.Aggregate(table, (current, group) => Rebalance(current, group.Key, group.Value, context));
-        return reviewed with { NextReview = FindNextReview(reviewed.Groups) };
+        return due.Aggregate(table, (current, group) => Rebalance(current, group.Key, group.Value, context));
     }
 
     private static TimeSpan FindNextReview(ImmutableSortedDictionary<string, GroupState> groups) =>
@@ -145,14 +147,11 @@ internal sealed class WorkerStateMachine(int maxMembers = 2_000, int maxGroups =
         var (group, leases) = new GroupBalancer(changed, table.Leases, GetOtherLoad, context).Run();
         var isForgotten = group.Members.IsEmpty && group.KeptUntil <= context.ElapsedTime;
         var groups = isForgotten ? table.Groups.Remove(name) : table.Groups.SetItem(name, group);
-
-        // While a timer is set, the leader keeps writing the time to the log. So a review that is no longer needed must not stay.
-        var isReviewMoved = before?.NextReview != group.NextReview;
         return new(leases, groups, table.Revision + 1)
         {
             MembersRevision = table.MembersRevision + (before?.Members.Count == group.Members.Count ? 0 : 1),
             Loads = ReplaceShares(table.Loads, ownLoads, SumShares(group)),
-            NextReview = isReviewMoved ? FindNextReview(groups) : table.NextReview,
+            NextReview = table.NextReview,
         };
 
         int GetOtherLoad(Guid holder) => table.Loads.GetValueOrDefault(holder) - ownLoads.GetValueOrDefault(holder);

@@ -87,13 +87,8 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
         return dropped;
     }
 
-    public void RestoreInitial(Snapshot snapshot, ApplyContext clocks) => Restore(snapshot, ReplicatedState.CreateInitial(stateMachine) with
-    {
-        LastApplied = snapshot.LastIncluded.Index,
-        ElapsedTime = clocks.ElapsedTime,
-        WallClock = clocks.WallClock,
-        AwaitsRestore = snapshot.Configuration.Metadata.RestoreIndex > LogIndex.Zero,
-    });
+    public void RestoreInitial(Snapshot snapshot, ApplyContext clocks) =>
+        Restore(snapshot, ReplicatedState.CreateInactive(stateMachine, snapshot, clocks));
 
     public void Publish(Snapshot snapshot)
     {

@@ -38,19 +38,14 @@ internal sealed class BackedUpPart
     /// <summary>Returns the state before the first of the <see cref="Entries"/>. Throws if this version cannot read it.</summary>
     public ReplicatedStateBuilder<TState, TResult> Restore<TState, TCommand, TResult>(IStateMachine<TState, TCommand, TResult> version)
     {
-        var state = ReplicatedState.CreateInitial(version) with
-        {
-            LastApplied = log.Snapshot.LastIncluded.Index,
-            AwaitsRestore = log.Snapshot.Configuration.Metadata.RestoreIndex > LogIndex.Zero,
-        };
-        if (snapshot.IsEmpty) return new(state) { Part = part };
+        if (snapshot.IsEmpty) return new(ReplicatedState.CreateInactive(version, log.Snapshot, clocks: default)) { Part = part };
 
         var (section, isOwn) = FindSection();
         if (isOwn) return new(ReplicatedStateFormat.Read(version, section, out _)) { Part = part };
 
         var bytes = new SequenceReader<byte>(section);
         var clocks = ReplicatedStateFormat.ReadHeader(ref bytes);
-        return new(state with { ElapsedTime = clocks.ElapsedTime, WallClock = clocks.WallClock }) { Part = part };
+        return new(ReplicatedState.CreateInactive(version, log.Snapshot, clocks)) { Part = part };
     }
 
     /// <summary>Returns the section of this state machine. If it became active later, any other one: all have the same clocks.</summary>
