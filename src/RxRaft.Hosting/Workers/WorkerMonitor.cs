@@ -10,11 +10,11 @@ namespace RxRaft.Hosting;
 internal sealed class WorkerMonitor(RaftNode<WorkerTable, WorkerCommand, WorkerResult> node)
 {
     /// <summary>The first and the last sample are 30 s apart. That is enough for a failing partition to move and run again.</summary>
-    private const int AlarmSamples = 7;
+    private const int AlarmSamples = 16;
 
     private const int MaxNamedGroups = 3, MaxNamedPartitions = 5;
 
-    private static readonly TimeSpan SampleInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan SampleInterval = TimeSpan.FromSeconds(2);
 
     private WorkerTable Table => node.LatestState.State;
 

@@ -95,6 +95,21 @@ public sealed class SickWorkerTests : IDisposable
         Assert.Equal(2 * partitions, fleet.Running.Count);
     }
 
+    [Theory]
+    [InlineData(0), InlineData(2), InlineData(4)]
+    public void Alarm_follows_45_to_48_seconds_after_the_first_of_quick_failures(int delay)
+    {
+        fleet.Advance(delay);
+        fleet.Behave = _ => throw new IOException();
+        fleet.Add("a", partitions: 1);
+
+        fleet.Advance(44);
+        Assert.Equal("", fleet.Alarm);
+
+        fleet.Advance(4);
+        Assert.Contains("keeps failing", fleet.Alarm, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Partition_that_moves_after_rare_errors_raises_no_alarm_while_it_runs()
     {
