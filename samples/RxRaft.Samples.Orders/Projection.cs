@@ -1,6 +1,5 @@
 using Microsoft.Data.Sqlite;
 using RxRaft;
-using RxRaft.Client;
 using ShopItem = RxRaft.FeedItem<Orders.Book, Orders.Command, Orders.Order?>;
 
 namespace Orders;

@@ -8,7 +8,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using RxRaft;
 using RxRaft.AspNetCore;
-using RxRaft.Client;
 
 namespace Microsoft.AspNetCore.Builder;
 

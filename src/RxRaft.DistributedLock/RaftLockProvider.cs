@@ -2,7 +2,6 @@ using System.Reactive.Concurrency;
 using System.Reactive.Linq;
 using Medallion.Threading;
 using Microsoft.Extensions.Logging.Abstractions;
-using RxRaft.Client;
 using RxRaft.Hosting;
 
 namespace RxRaft.DistributedLock;

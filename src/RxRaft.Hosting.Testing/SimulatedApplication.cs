@@ -3,7 +3,6 @@ using System.Reactive.Concurrency;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using RxRaft.Client;
 using RxRaft.Hosting;
 using RxRaft.Transport;
 

@@ -22,7 +22,7 @@ public class RaftBuilder : RaftClusterBuilder
         return this;
     }
 
-    /// <summary>Lets processes outside the cluster use the state machine with RxRaft.Client, at the port of the node.</summary>
+    /// <summary>Lets processes outside the cluster use the state machine as remote clients, at the port of the node.</summary>
     /// <param name="queries">The queries that clients may call; the same at every node. Clients can always read the whole state.</param>
     /// <exception cref="InvalidOperationException">The node has no state machine.</exception>
     /// <remarks>

@@ -12,7 +12,7 @@ public class RaftClusterBuilder
     public IServiceCollection Services { get; }
 
     /// <summary>Returns the connections of the remote client. Null at a node.</summary>
-    internal Func<IServiceProvider, Client.RequestSender>? GetSender { get; init; }
+    internal Func<IServiceProvider, RequestSender>? GetSender { get; init; }
 
     /// <summary>One function for each part of the remote client. The client names these parts when it connects.</summary>
     internal List<Func<IServiceProvider, RaftPart>> ClientParts { get; } = [];

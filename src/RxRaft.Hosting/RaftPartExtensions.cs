@@ -3,7 +3,6 @@ using System.Reactive.Linq;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
-using RxRaft.Client;
 
 namespace RxRaft.Hosting;
 

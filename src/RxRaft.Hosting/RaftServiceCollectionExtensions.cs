@@ -6,7 +6,6 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Options;
 using RxRaft;
-using RxRaft.Client;
 using RxRaft.Hosting;
 
 namespace Microsoft.Extensions.DependencyInjection;
@@ -253,8 +252,10 @@ public static class RaftServiceCollectionExtensions
         services.AddSingleton<HostedOutboxes>();
         services.AddSingleton<NodeFactory>();
         services.AddSingleton<RaftHost>();
-        services.AddSingleton(provider =>
-            new RaftOperations(provider.GetRequiredService<RaftHost>(), provider.GetService<RaftSettings>()));
+        services.AddSingleton<HostedOperators>();
+        services.AddSingleton<OperatorServingStarter>(provider => provider.GetRequiredService<HostedOperators>().Start);
+        services.AddSingleton(provider => new RaftOperations(
+            provider.GetRequiredService<RaftHost>(), provider.GetRequiredService<HostedOperators>(), provider.GetService<RaftSettings>()));
         services.AddHostedService(provider => provider.GetRequiredService<RaftHost>());
         services.AddSingleton(provider => provider.GetRequiredService<RaftHost>().Node);
         services.AddSingleton(provider => provider.GetRequiredService<RaftHost>().Resources.Transport as TcpTransport

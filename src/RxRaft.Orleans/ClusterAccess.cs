@@ -1,6 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
-using RxRaft.Client;
 using RxRaft.Hosting;
 
 namespace RxRaft.Orleans;

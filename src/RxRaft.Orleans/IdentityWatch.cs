@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Reactive.Linq;
 using Orleans.Runtime;
-using RxRaft.Client;
 using RxRaft.Hosting;
 using RxRaft.Transport;
 

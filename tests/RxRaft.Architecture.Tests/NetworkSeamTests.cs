@@ -18,7 +18,7 @@ public sealed class NetworkSeamTests
         @"\b(Dns\.Get\w+|SslStream|NetworkStream|TcpClient|TcpListener|TcpSocket|new Socket|new Timer)\b",
         @"(Observable\.(Timer|Interval)|\.(Delay|Timeout|Throttle))\((?!.*[Ll]oop)"));     // Rx's default is the thread pool
 
-    private static IEnumerable<SourceFile> AboveTheSeam => Repository.Files("*.cs", Transport, "src/RxRaft.Client")
+    private static IEnumerable<SourceFile> AboveTheSeam => Repository.Files("*.cs", Transport, "src/RxRaft/Remote", "src/RxRaft/Serving")
         .Where(file => !Regex.IsMatch(file.Path, $"^{Transport}/(Sockets|Tls)/"));
 
     [Fact]

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Reactive.Linq;
-using RxRaft.Client;
 using RxRaft.Transport;
 using Values = System.Collections.Immutable.ImmutableDictionary<string, string>;
 

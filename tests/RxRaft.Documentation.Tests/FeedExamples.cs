@@ -9,8 +9,7 @@ using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using RxRaft;
-using RxRaft.Client;
-using BankClient = RxRaft.Client.RemoteClient<System.Collections.Immutable.ImmutableDictionary<string, long>, Examples.Deposit, long>;
+using BankClient = RxRaft.RemoteClient<System.Collections.Immutable.ImmutableDictionary<string, long>, Examples.Deposit, long>;
 using Change = RxRaft.FeedItem<System.Collections.Immutable.ImmutableDictionary<string, long>, Examples.Deposit, long>;
 
 namespace Examples;

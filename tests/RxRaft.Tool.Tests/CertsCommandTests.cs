@@ -108,7 +108,7 @@ public sealed class CertsCommandTests : IAsyncLifetime
         Assert.Equal(ExitCode.Success, (await ToolRun.Run("certs", "--cluster", "flags", "--client", "--out", GetPath(""))).Code);
 
         var tls = Transport.TlsOptions.FromPemFiles(GetPath("client.pem"), GetPath("client.key"), GetPath("ca.pem"));
-        await using var client = Client.RemoteClient.Connect(
+        await using var client = RemoteClient.Connect(
             new() { Cluster = "flags", Addresses = ["localhost:1"], Tls = tls }, new FeatureFlags.Flags());
         Assert.Throws<ArgumentException>(
             () => Transport.TcpTransport.Start(new(new("flags"), new(1), FreePorts.GetEndPoint()) { Tls = tls }));

@@ -2,7 +2,6 @@ using System.Linq;
 using System.Net;
 using System.Text.RegularExpressions;
 using FeatureFlags;
-using RxRaft.Client;
 
 namespace RxRaft.Tool;
 

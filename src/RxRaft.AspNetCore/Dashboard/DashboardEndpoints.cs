@@ -32,8 +32,7 @@ internal static class DashboardEndpoints
     public static async Task<IResult> GetPage(
         IServiceProvider nodeServices, Func<HttpContext, Task<bool>> maySeeParts, HttpContext http, CancellationToken aborted)
     {
-        var node = nodeServices.GetRequiredService<RaftHost>().Operators
-            ?? throw new RaftOperationException(RaftOperationFailure.Unavailable, "The node has not started: try again");
+        var node = nodeServices.GetRequiredService<HostedOperators>().Handler;
         var (status, history) = await node.Status.CollectWithHistoryAsync(aborted).ConfigureAwait(false);
         var model = new DashboardModel(status, history, DateTimeOffset.UtcNow)
         {

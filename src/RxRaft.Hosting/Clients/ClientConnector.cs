@@ -1,6 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using RxRaft.Client;
 
 namespace RxRaft.Hosting;
 

@@ -4,7 +4,6 @@ using System.Reactive.Concurrency;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
-using RxRaft.Client;
 
 namespace RxRaft.Hosting;
 
@@ -66,3 +65,6 @@ internal static class ClientRegistration
                 problems => ValidateOptionsResult.Fail(problems.Map(problem => $"Raft client of {stateMachine}: {problem}")));
     }
 }
+
+/// <summary>The connections of one call of <c>AddRaftClient</c>.</summary>
+internal sealed record RegisteredClient(RequestSender Sender);

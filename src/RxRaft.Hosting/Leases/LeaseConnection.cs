@@ -1,7 +1,6 @@
 using System.Reactive.Concurrency;
 using System.Threading;
 using System.Threading.Tasks;
-using RxRaft.Client;
 
 namespace RxRaft.Hosting;
 

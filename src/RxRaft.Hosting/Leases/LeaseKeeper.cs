@@ -4,7 +4,6 @@ using System.Linq;
 using System.Reactive.Concurrency;
 using System.Threading;
 using System.Threading.Tasks;
-using RxRaft.Client;
 
 namespace RxRaft.Hosting;
 

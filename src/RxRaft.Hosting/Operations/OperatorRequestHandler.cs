@@ -39,7 +39,7 @@ internal sealed class OperatorRequestHandler(RaftNode node, StatusCollector stat
         {
             var reply = await DispatchAsync(state, request).ConfigureAwait(false);
             if (reply.Failure != RaftOperationFailure.Unavailable)          // those are repeated many times per second
-                logger.OperatorRequestEnded(node.Id, request, from, reply.Message ?? "done");
+                logger.OperatorRequestEnded(node.Id, $"{request}", from, reply.Message ?? "done");
             return reply;
         }
         catch (ObjectDisposedException)

@@ -16,12 +16,13 @@ public sealed class RaftOperations
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
 
     private readonly RaftHost host;
+    private readonly HostedOperators operators;
     private readonly RaftSettings? changes;
 
-    internal RaftOperations(RaftHost host, RaftSettings? settings = null) => (this.host, changes) = (host, settings);
+    internal RaftOperations(RaftHost host, HostedOperators operators, RaftSettings? settings) =>
+        (this.host, this.operators, changes) = (host, operators, settings);
 
-    private OperatorRequestHandler Handler =>
-        host.Operators ?? throw new RaftOperationException(RaftOperationFailure.Unavailable, "The node has not started: try again");
+    private OperatorRequestHandler Handler => operators.Handler;
 
     private RaftNode Node => Handler.Node is { Completion.IsCompleted: false } node
         ? node

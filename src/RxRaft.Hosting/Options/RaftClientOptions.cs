@@ -1,5 +1,4 @@
 using System.Collections.Generic;
-using RxRaft.Client;
 
 namespace RxRaft.Hosting;
 

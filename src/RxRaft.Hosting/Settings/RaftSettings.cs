@@ -2,7 +2,6 @@ using System.Collections.Generic;
 using System.Reactive.Linq;
 using System.Threading;
 using System.Threading.Tasks;
-using RxRaft.Client;
 
 namespace RxRaft.Hosting;
 

@@ -3,7 +3,7 @@ namespace RxRaft;
 /// <summary>Why each kind of reflection works in a trimmed program. <c>.ci/trim</c> runs all of them in one.</summary>
 internal static class Trimming
 {
-    public const string OwnResolver = "The options come from JsonOptions, whose resolver makes no contract from trimmed members";
+    public const string OwnResolver = "The options come from StateJson, whose resolver makes no contract from trimmed members";
 
     public const string KeptMembers = "ILLink.Descriptors.xml or a DynamicDependency keeps these members; a struct needs no constructor";
 

@@ -5,7 +5,6 @@ using Medallion.Threading;
 using Medallion.Threading.Redis;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using RxRaft.Client;
 using RxRaft.DistributedLock;
 using StackExchange.Redis;
 

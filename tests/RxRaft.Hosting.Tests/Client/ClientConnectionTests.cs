@@ -8,9 +8,9 @@ using System.Threading;
 using System.Threading.Tasks;
 using Google.Protobuf;
 using Microsoft.Reactive.Testing;
-using RxRaft.Client.Wire;
 using RxRaft.Links;
 using RxRaft.Testing;
+using RxRaft.Wire;
 using static RxRaft.Client.ServingCluster;
 
 namespace RxRaft.Client;

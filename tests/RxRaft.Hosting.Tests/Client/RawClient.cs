@@ -3,9 +3,9 @@ using System.Net;
 using System.Reactive.Concurrency;
 using System.Threading.Tasks;
 using Google.Protobuf;
-using RxRaft.Client.Wire;
 using RxRaft.Links;
 using RxRaft.Testing;
+using RxRaft.Wire;
 
 namespace RxRaft.Client;
 

@@ -23,7 +23,7 @@ public sealed class RaftOperationsTests : IAsyncLifetime
     [Fact]
     public async Task Leader_executes_only_requests_of_members_for_its_own_term()
     {
-        var handler = Get<RaftHost>(leader).Operators!;
+        var handler = Get<HostedOperators>(leader).Handler;
         var request = new OperatorRequest(OperatorRequest.Remove, follower.Value, Term: handler.Node.State.CurrentTerm.Value);
 
         Assert.Equal(RaftOperationFailure.Unavailable, (await handler.ExecuteAsync(new(9), request)).Failure);
@@ -62,7 +62,7 @@ public sealed class RaftOperationsTests : IAsyncLifetime
     [Fact]
     public async Task Change_can_be_repeated_if_another_one_waits_between_its_configurations()
     {
-        var handler = Get<RaftHost>(leader).Operators!;
+        var handler = Get<HostedOperators>(leader).Handler;
         _ = handler.Node.ChangeMembershipAsync(new MembershipChange.Add(new(9)) { Address = MovableHosts.CreateAddress() });
         await WebHosts.WaitUntil(() =>
             handler.Node.State is { Configuration.Members.Count: 4 } state && state.Log.ConfigurationIndex <= state.CommitIndex);
@@ -77,7 +77,7 @@ public sealed class RaftOperationsTests : IAsyncLifetime
     {
         // A connection from the time when one of the nodes was blank stays open.
         await WebHosts.WaitUntil(() => hosts.GetNode(follower).State.CommitIndex > LogIndex.Zero);
-        var own = Get<RaftHost>(follower).Operators!.Status.GetOwnReport();
+        var own = Get<HostedOperators>(follower).Handler.Status.GetOwnReport();
         var foreign = own with { Leader = 9, Term = 1_000, Node = own.Node with { ClusterIdentity = $"{new ClusterIdentity(7)}" } };
         Get<TcpTransport>(follower).Operators.Handler = (_, _) =>
             Task.FromResult(JsonSerializer.SerializeToUtf8Bytes(new OperatorReply(Status: foreign), JsonSerializerOptions.Web));

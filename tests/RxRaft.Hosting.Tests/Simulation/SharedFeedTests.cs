@@ -5,7 +5,6 @@ using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Reactive.Testing;
-using RxRaft.Client;
 using RxRaft.Testing;
 using Item = RxRaft.FeedItem<RxRaft.Hosting.Simulation.SharedFeedTests.Ledger, int, int>;
 

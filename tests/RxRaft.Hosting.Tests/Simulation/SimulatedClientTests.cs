@@ -5,7 +5,6 @@ using System.Reactive.Concurrency;
 using System.Reactive.Linq;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
-using RxRaft.Client;
 using RxRaft.Testing;
 using static RxRaft.Hosting.Simulation.ClientCluster;
 

@@ -18,7 +18,7 @@ internal sealed record Defect(
     /// <summary>Whether the defect is in the running node, of which simulations execute only a small part.</summary>
     public bool IsInRuntime => !File.StartsWith("src/RxRaft.Core/", StringComparison.Ordinal);
 
-    public bool IsInNetwork => File.Split('/') is [_, "RxRaft.Client", ..] or [_, _, "Links" or "Transport", ..];
+    public bool IsInNetwork => File.Split('/') is [_, _, "Links" or "Transport" or "Remote" or "Serving", ..];
 
     public bool IsInSimulator => Project == "src/RxRaft.Testing";
 

@@ -35,7 +35,7 @@ public record TcpConnectionOptions
     /// </remarks>
     internal int MaxConcurrentHandshakes { get; init; } = 64;
 
-    /// <summary>Maximum number of remote clients (RxRaft.Client) that are connected at once. Above 0. Default: 1,000.</summary>
+    /// <summary>Maximum number of remote clients that are connected at once. Above 0. Default: 1,000.</summary>
     public int MaxClients { get; init; } = 1_000;
 
     /// <summary>

@@ -4,7 +4,7 @@ using System.Text.Json.Serialization;
 using System.Threading;
 using System.Threading.Tasks;
 using Google.Protobuf;
-using RxRaft.Client.Wire;
+using RxRaft.Wire;
 using Item = RxRaft.FeedItem<RxRaft.Verification.Network.Padded, RxRaft.Verification.Network.Padded, RxRaft.Verification.Network.Padded>;
 
 namespace RxRaft.Verification.Network;

@@ -3,7 +3,7 @@ using System.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 using Google.Protobuf;
-using RxRaft.Client.Wire;
+using RxRaft.Wire;
 using Cause = RxRaft.Transport.ConnectionRejectionReason;
 using Item = RxRaft.FeedItem<RxRaft.Verification.Network.Padded, RxRaft.Verification.Network.Padded, RxRaft.Verification.Network.Padded>;
 

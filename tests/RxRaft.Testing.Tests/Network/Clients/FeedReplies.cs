@@ -1,4 +1,4 @@
-using RxRaft.Client.Wire;
+using RxRaft.Wire;
 
 namespace RxRaft.Verification.Network;
 

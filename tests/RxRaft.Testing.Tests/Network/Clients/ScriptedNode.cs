@@ -1,5 +1,5 @@
 using System.Collections.Generic;
-using RxRaft.Client.Wire;
+using RxRaft.Wire;
 using Cause = RxRaft.Transport.ConnectionRejectionReason;
 
 namespace RxRaft.Verification.Network;
@@ -18,7 +18,7 @@ internal sealed class ScriptedNode : Host
         Line.Listen(this, line => line.OnFrame = frame => OnFrame(line, frame));
     }
 
-    public Client.Wire.Status Status { get; }
+    public Wire.Status Status { get; }
 
     public Cause? Rejection { get; set; }
 

@@ -2,7 +2,6 @@ using System.Collections.Generic;
 using System.Linq;
 using System.Net;
 using System.Net.Sockets;
-using RxRaft.Client;
 
 namespace RxRaft.Verification.Network;
 

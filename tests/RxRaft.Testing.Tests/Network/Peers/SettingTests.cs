@@ -1,5 +1,4 @@
 using System.Linq;
-using RxRaft.Client;
 
 namespace RxRaft.Verification.Network;
 

@@ -1,7 +1,7 @@
 using System.Collections.Generic;
 using System.Linq;
 using Google.Protobuf;
-using RxRaft.Client.Wire;
+using RxRaft.Wire;
 
 namespace RxRaft.Verification.Network;
 
@@ -33,7 +33,7 @@ internal sealed class ScriptedClient
 
     public Session Session => field ??= Call(new() { OpenSession = new() }).Session;
 
-    public static Client.Wire.Query CreateQuery(RaftQuery query, long value, int padding = 0) =>
+    public static Wire.Query CreateQuery(RaftQuery query, long value, int padding = 0) =>
         new() { Name = query.Name, Argument = Counter.Encode(value, padding) };
 
     public Request CreateCommand(int padding = 0) => new()

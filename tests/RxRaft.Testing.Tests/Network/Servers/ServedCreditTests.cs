@@ -1,5 +1,5 @@
 using System.Linq;
-using RxRaft.Client.Wire;
+using RxRaft.Wire;
 
 namespace RxRaft.Verification.Network;
 

@@ -1,7 +1,6 @@
 using System.Linq;
 using Google.Protobuf;
-using RxRaft.Client;
-using RxRaft.Client.Wire;
+using RxRaft.Wire;
 
 namespace RxRaft.Verification.Network;
 
@@ -70,7 +69,7 @@ public sealed class ServedLimitTests
 
         Request Echo(int padding) => new() { Read = ScriptedClient.CreateQuery(echo, 1, padding) };
 
-        Request Change(Action<Client.Wire.Command> change)
+        Request Change(Action<Wire.Command> change)
         {
             var request = client.CreateCommand();
             change(request.Command);

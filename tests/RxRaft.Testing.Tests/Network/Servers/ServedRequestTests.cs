@@ -2,7 +2,7 @@ using System.Linq;
 using System.Reactive.Linq;
 using System.Threading.Tasks;
 using Google.Protobuf;
-using RxRaft.Client.Wire;
+using RxRaft.Wire;
 using Cause = RxRaft.Transport.ConnectionRejectionReason;
 
 namespace RxRaft.Verification.Network;
@@ -96,7 +96,7 @@ public sealed class ServedRequestTests
         world.Check(cluster.Order.Count == 0 && cluster.Leader.Watch.StartedAttempts == 0, "A rejected command is not proposed");
         world.Check(client.Call(Spoil(command => command.Session.Id = 999)).SessionExpired is not null, "An unknown session has expired");
 
-        Request Spoil(Action<Client.Wire.Command> change)
+        Request Spoil(Action<Wire.Command> change)
         {
             var request = client.CreateCommand();
             change(request.Command);

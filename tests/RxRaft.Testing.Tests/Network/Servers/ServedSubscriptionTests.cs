@@ -1,7 +1,6 @@
 using System.Collections.Generic;
 using System.Linq;
-using RxRaft.Client;
-using RxRaft.Client.Wire;
+using RxRaft.Wire;
 
 namespace RxRaft.Verification.Network;
 

@@ -3,7 +3,6 @@ using System.Linq;
 using System.Reactive.Linq;
 using System.Threading;
 using System.Threading.Tasks;
-using RxRaft.Client;
 
 namespace RxRaft.Verification.Network;
 

@@ -3,7 +3,6 @@ using System.Linq;
 using System.Reactive.Concurrency;
 using System.Threading.Tasks;
 using Microsoft.Extensions.Logging.Abstractions;
-using RxRaft.Client;
 using RxRaft.DistributedLock;
 using RxRaft.Hosting;
 

@@ -2,7 +2,6 @@ using System.Collections.Generic;
 using System.IO;
 using System.Linq;
 using System.Threading.Tasks;
-using RxRaft.Client;
 
 namespace RxRaft.Verification.Network;
 

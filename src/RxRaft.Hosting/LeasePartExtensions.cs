@@ -1,0 +1,77 @@
+using System.Threading;
+using System.Threading.Tasks;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+
+namespace RxRaft.Hosting;
+
+/// <summary>Adds parts with leases, such as the locks and the workers.</summary>
+public static class LeasePartExtensions
+{
+    /// <summary>Leaves room for later tokens in 63 bits.</summary>
+    private const ulong MaxMinTerm = 9_000_000_000_000_000;
+
+    /// <summary>Adds a part as <c>AddPart</c> does, and a <see cref="LeaseKeeper"/> whose key is the name of the part.</summary>
+    /// <param name="builder">From <c>AddRaft</c> or <c>AddRaftClient</c>.</param>
+    /// <param name="part">Its state machine must be an <see cref="ILeaseStateMachine{TState, TCommand, TResult}"/>.</param>
+    /// <param name="options">For the leases of this process; null for the defaults.</param>
+    /// <exception cref="ArgumentException">The state machine has no leases, or its number of renewals is out of range.</exception>
+    /// <exception cref="InvalidOperationException">The part was already added.</exception>
+    public static TBuilder AddLeasePart<TBuilder, TState, TCommand, TResult>(
+        this TBuilder builder, RaftPart<TState, TCommand, TResult> part, LeaseOptions? options = null)
+        where TBuilder : RaftClusterBuilder
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        ArgumentNullException.ThrowIfNull(part);
+        if (part.StateMachine is not ILeaseStateMachine<TState, TCommand, TResult> { RenewalsPerLifetime: >= 3 and <= 100 } machine)
+            throw new ArgumentException(
+                $"The part '{part.Name}' cannot have leases: implement ILeaseStateMachine, with 3 to 100 renewals", nameof(part));
+
+        var registration = new Registration<TState, TCommand, TResult>(part, machine, options ?? new());
+        if (builder is RaftBuilder) registration.AddToNode(builder);
+        else registration.AddToClient(builder);
+        return builder;
+    }
+
+    private sealed class Registration<TState, TCommand, TResult>(
+        RaftPart<TState, TCommand, TResult> part, ILeaseStateMachine<TState, TCommand, TResult> machine, LeaseOptions options)
+    {
+        public void AddToClient(RaftClusterBuilder builder) => builder.AddPart(part).Services.AddKeyedSingleton(part.Name, (provider, _) =>
+        {
+            var process = provider.GetRequiredService<RaftProcess>();
+            var client = (RemoteClient<TState, TCommand, TResult>)provider.GetRequiredService<IRaftClient<TState, TCommand, TResult>>();
+            return CreateKeeper(LeaseConnection.ForRemote(client, machine, process.LeaseScheduler), process, options);
+        });
+
+        public void AddToNode(RaftClusterBuilder builder) => builder.AddPart(part).Services
+            .AddSingleton(CreateMonitor)
+            .AddKeyedSingleton(part.Name, (provider, _) => CreateLocalKeeper(provider))
+            .AddOptions<RaftOptions>().Validate(
+                node => node.Settings is not { MinTerm: > MaxMinTerm },
+                TextFormat.Invariant($"MinTerm is too high for the {part.Name}: set it to a thousandth of the first fencing token, ")
+                + TextFormat.Invariant($"at most {MaxMinTerm}"));
+
+        private LeaseMonitor<TState, TCommand, TResult> CreateMonitor(IServiceProvider provider)
+        {
+            var monitor = new LeaseMonitor<TState, TCommand, TResult>(machine, provider.GetRequiredService<RaftProcess>().LeaseScheduler);
+            var host = provider.GetRequiredService<RaftHost>();
+            host.NodeStarted.Subscribe(node => monitor.Start(node.GetPart(part), host.Resources.Peers), onError: _ => { });
+            return monitor;
+        }
+
+        private LeaseKeeper CreateLocalKeeper(IServiceProvider provider)
+        {
+            var (process, host) = (provider.GetRequiredService<RaftProcess>(), provider.GetRequiredService<RaftHost>());
+            var monitor = provider.GetRequiredService<LeaseMonitor<TState, TCommand, TResult>>();
+            var nodeBound = provider.GetRequiredService<IOptions<RaftOptions>>().Value.Settings.ClockDriftBound;
+            var connection = LeaseConnection.Create(monitor.RenewAtLeaderAsync, ProposeAsync, machine, process.LeaseScheduler);
+            return CreateKeeper(connection, process, options with { ClockDriftBound = Math.Max(options.ClockDriftBound, nodeBound) });
+
+            Task<TResult> ProposeAsync(TCommand command, CancellationToken cancellationToken) =>
+                host.Node.GetPart(part).ProposeInternalAsync(command, cancellationToken);
+        }
+
+        private LeaseKeeper CreateKeeper(LeaseConnection connection, RaftProcess process, LeaseOptions leases) =>
+            new(connection, process.CreateId(), process.Name, leases, machine.RenewalsPerLifetime, process.LeaseScheduler);
+    }
+}

@@ -1,0 +1,79 @@
+using System.Collections.Generic;
+using System.Diagnostics.Metrics;
+using System.Threading.Tasks;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace RxRaft.Hosting;
+
+/// <summary>Opens the storage, the journal and the transport of a node, and starts the node.</summary>
+internal sealed class NodeFactory(
+    INodeEnvironment environment, IMeterFactory meterFactory, ILoggerFactory loggerFactory, HostName host, NodeHistory history,
+    HostedOutboxes outboxes, IEnumerable<HandledOutbox> handled, IHostEnvironment? hostEnvironment = null)
+{
+    /// <summary>Starts a node. If anything fails, everything that was opened is closed again.</summary>
+    /// <param name="stopNode">Stops the node when the application disposes it.</param>
+    /// <param name="willServeClients">Whether the caller lets the node serve remote clients after this call.</param>
+    /// <exception cref="ArgumentException">Options are invalid. The message lists all problems.</exception>
+    /// <exception cref="StorageUnusableException">The data directory cannot be used by this node.</exception>
+    /// <exception cref="StorageCorruptionException">The stored data is damaged.</exception>
+    /// <exception cref="StorageFailureException">The storage cannot be read or prepared.</exception>
+    /// <exception cref="System.IO.IOException">The journal directory cannot be used, or another journal uses it.</exception>
+    /// <exception cref="System.Net.Sockets.SocketException">The transport cannot listen at its address.</exception>
+    public RunningNode StartNode(RaftOptions options, NodeStarter startNode, Func<Task> stopNode, bool willServeClients)
+    {
+        var resolved = ResolvedRaftOptions.Resolve(options, host.Name).Match(
+            valid => valid, problems => throw new ArgumentException($"Raft: {string.Join("; ", problems)}"));
+        var log = new LogQueue(environment.RunLogging, loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory));
+        var eventLogger = new NodeEventLogger(
+            resolved.NodeId,
+            log.Wrap(loggerFactory.CreateExceptionSafeLogger(LogMessages.NodeCategory)),
+            log.Wrap(loggerFactory.CreateExceptionSafeLogger(LogMessages.TransportCategory)));
+
+        var resources = environment.Open(options, resolved, eventLogger);
+        resources.Clients.IsHandlerPromised = willServeClients;
+
+        RaftNode? node = null;
+        try
+        {
+            var metrics    = new RaftMetrics(
+                meterFactory, resolved, () => node is { Completion.IsCompleted: false } ? node.State : null, resources.Transport,
+                outboxes.Measure);
+            var storage    = new InstrumentedStorage(resources.Storage, metrics.StorageWriteDuration, environment.Time, history);
+            var telemetry  = new NodeTelemetry(eventLogger, metrics, history, environment.Time);
+            var hooks      = new HostHooks(telemetry, stopNode)
+            {
+                LogObserverFailure = LogObserverFailure,
+                LogWorkFailure     = LogWorkFailure,
+                Outboxes           = [.. handled],
+            };
+
+            node = environment.StartNode(startNode, new()
+            {
+                Id                            = resolved.NodeId,
+                InitialConfiguration          = resolved.InitialConfiguration.IfNoneUnsafe((ClusterConfiguration?)null),
+                Transport                     = resources.Transport,
+                Storage                       = storage,
+                Settings                      = resolved.Settings,
+                RequestTimeout                = resolved.RequestTimeout,
+                Journal                       = resources.Journal,
+                ChecksDeterminism             = options.ChecksDeterminism ?? hostEnvironment?.IsDevelopment() ?? false,
+                Host                          = hooks,
+            });
+            outboxes.Start(node, options, environment.Time);
+            return new(node, resources, storage, telemetry, log);
+        }
+        catch (Exception)
+        {
+            node?.StopImmediately();
+            resources.CloseAsync().GetAwaiter().GetResult();
+            throw;
+        }
+    }
+
+    private void LogObserverFailure(string stream, Exception failure) =>
+        loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory).ObserverFailed(failure, stream);
+
+    private void LogWorkFailure(string name, Term term, Exception failure, bool isStopping) =>
+        loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory).WorkFailed(failure, $"{name} in {term}", isStopping);
+}

@@ -1,0 +1,218 @@
+using System.Collections.Concurrent;
+using System.Linq;
+using System.Reactive.Linq;
+using System.Reactive.Subjects;
+using System.Runtime.CompilerServices;
+using System.Threading;
+using System.Threading.Tasks;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+
+namespace RxRaft.Hosting;
+
+/// <summary>Starts the node with the .NET host, transfers leadership when the shutdown begins, and stops the node.</summary>
+/// <remarks>
+/// Hosted services may need the node while they start and stop, in whatever order they were added. So it starts in the phase before
+/// theirs, and stops in the phase after theirs.
+/// </remarks>
+/// <param name="startNode">Starts the node on its storage and transport.</param>
+/// <param name="nodeFactory">Opens the storage and the transport.</param>
+/// <param name="options">Already validated.</param>
+internal sealed class RaftHost(
+    NodeStarter startNode, NodeFactory nodeFactory, IOptions<RaftOptions> options, IHostApplicationLifetime lifetime,
+    ILoggerFactory loggerFactory, NodeHistory history, INodeEnvironment environment, HostedOutboxes outboxes,
+    ClientServingStarter clientServing, OperatorServingStarter serveOperators, IProcessEnvironment process)
+    : IHostedLifecycleService, IAsyncDisposable
+{
+    /// <summary>The time for the node to stop if its state machine or its work hangs, or the shutdown timeout is used up.</summary>
+    private static readonly TimeSpan MinStopTime = TimeSpan.FromSeconds(1);
+
+    private readonly ILogger logger = loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory);
+    private readonly ReplaySubject<RaftNode> nodeStarted = new(bufferSize: 1);
+    private readonly TaskCompletionSource stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly CancellationTokenSource shutdownTimeout = new();       // cancelled when the host no longer waits
+    private readonly ConcurrentQueue<Func<CancellationToken, Task>> leaderServiceStops = new();
+    private Task? transferTask;
+    private int stopping;
+
+    /// <summary>The node with its resources, also after it has stopped; null before the start.</summary>
+    public RunningNode? Running { get; private set; }
+
+    /// <summary>Whether the shutdown of the host or of the node has begun.</summary>
+    public bool IsStopping =>
+        lifetime.ApplicationStopping.IsCancellationRequested || Volatile.Read(ref transferTask) is not null
+        || Volatile.Read(ref stopping) == 1;
+
+    /// <summary>Completes when the node has stopped or halted. If it halted, the host has then been requested to stop.</summary>
+    public Task Monitoring { get; private set; } = Task.CompletedTask;
+
+    /// <summary>Emits the node once it has started. Completes when the node is stopped; fails with the reason when it halts.</summary>
+    public IObservable<RaftNode> NodeStarted => Guard(nodeStarted);
+
+    /// <summary>The node's <see cref="RaftNode.Leadership"/>, from its start on.</summary>
+    public IObservable<Leadership> Leadership => Guard(nodeStarted.Take(1).SelectMany(node => node.Leadership));
+
+    /// <summary>The node's <see cref="RaftNode.Lease"/>, from its start on.</summary>
+    public IObservable<Option<Term>> Lease => Guard(nodeStarted.Take(1).SelectMany(node => node.Lease));
+
+    /// <exception cref="InvalidOperationException">The node has not started.</exception>
+    public RaftNode Node => StartedNode.Node;
+
+    /// <exception cref="InvalidOperationException">The node has not started.</exception>
+    public NodeResources Resources => StartedNode.Resources;
+
+    /// <inheritdoc cref="INodeEnvironment.Time"/>
+    public TimeProvider Time => environment.Time;
+
+    /// <summary>How long a planned hand-over waits for the outboxes.</summary>
+    public TimeSpan DrainTimeout => options.Value.LeadershipTransferTimeout;
+
+    private RunningNode StartedNode => Running ?? throw new InvalidOperationException(
+        "The Raft node has not started. It starts with its host, before StartAsync of all hosted services. Code that "
+        + $"runs earlier, such as the constructor of a hosted service, can inject IRaftClient<...>, or IObservable<{nameof(RaftNode)}> or "
+        + $"IObservable<{nameof(RaftNode)}<...>>, which emits the node once it has started");
+
+    /// <summary>Registers a leader service, which must return before the node transfers leadership.</summary>
+    public void StopBeforeTransfer(Func<CancellationToken, Task> stopService) => leaderServiceStops.Enqueue(stopService);
+
+    public void LogObserverFailure(string stream, Exception failure) => logger.ObserverFailed(failure, stream);
+
+    public Task StartingAsync(CancellationToken cancellationToken)
+    {
+        var running = nodeFactory.StartNode(options.Value, startNode, () => DisposeAsync().AsTask(), clientServing.IsNeeded);
+        Running = running;
+        serveOperators(running);
+        running.Resources.Peers.ServeRenewals((part, request) => running.Node.FindPart(part)?.LeaseRenewer?.Renew(request) ?? []);
+        Monitoring = MonitorNodeAsync(running.Node);
+        if (clientServing.IsNeeded) clientServing.Start(this);
+        nodeStarted.OnNext(running.Node);
+        _ = Monitoring.ContinueWith(
+            _ => EndNodeStarted(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        return Task.CompletedTask;
+    }
+
+    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    /// <summary>Gives up leadership. The node then serves the remaining requests as a follower.</summary>
+    /// <remarks>
+    /// <see cref="StoppedAsync"/> would be too late: a web server stops before the node, and waits for its open requests until the whole
+    /// shutdown timeout is over.
+    /// </remarks>
+    public async Task StoppingAsync(CancellationToken cancellationToken)
+    {
+        if (Running is not { Node: var node }) return;
+
+        // A host calls this twice if the application stops it while RunAsync waits.
+        lock (leaderServiceStops)
+            transferTask ??= Task.Run(() => GiveUpLeadershipAsync(node, cancellationToken), CancellationToken.None);
+        await transferTask.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    /// <param name="cancellationToken">Ends the wait, also that of a disposal that began before.</param>
+    public async Task StoppedAsync(CancellationToken cancellationToken)
+    {
+        await StopOnceAsync(async running =>
+        {
+            // The margin is for the timer of that timeout, which may be a little ahead of the node's clock.
+            var work = running.Node.Runtime.LeaderWork;
+            var hasOverdueWork = work.LongestStoppingTime >= 0.9 * options.Value.LeadershipTransferTimeout;
+            var isShortWait = cancellationToken.IsCancellationRequested || hasOverdueWork || running.Node.State.StateMachine.Stall.IsSome;
+            using var shortWait = isShortWait ? new CancellationTokenSource(MinStopTime, Time) : null;
+            if (await running.StopAsync(shortWait?.Token ?? cancellationToken).ConfigureAwait(false)) logger.NodeStopped(running.Node.Id);
+            else if (work.LongestStoppingTime > TimeSpan.Zero) logger.NodeStoppedBeforeItsWork(running.Node.Id);
+            else logger.NodeStopTimedOut(running.Node.Id);
+        }, cancellationToken).ConfigureAwait(false);
+        if (cancellationToken.IsCancellationRequested) await shutdownTimeout.CancelAsync().ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Stops a node that the application disposes, or whose host was disposed without being stopped. Does not transfer
+    /// leadership.
+    /// </summary>
+    public async ValueTask DisposeAsync()
+    {
+        if (Running is not null)            // otherwise the options may be invalid
+        {
+            using var timeout = new LinkedTimeout(options.Value.LeadershipTransferTimeout, Time, shutdownTimeout.Token);
+            await StopOnceAsync(running => running.StopAsync(timeout.Token), timeout.Token).ConfigureAwait(false);
+        }
+
+        EndNodeStarted();
+    }
+
+    private IObservable<T> Guard<T>(IObservable<T> source, [CallerMemberName] string name = "") =>
+        source.Guard(failure => LogObserverFailure(name, failure));
+
+    private void EndNodeStarted()
+    {
+        if (Running?.Node.Completion.Exception?.InnerException is { } reason) nodeStarted.OnError(reason);
+        else nodeStarted.OnCompleted();
+    }
+
+    /// <exception cref="ObjectDisposedException">The node has already ended, so there is no leadership to transfer.</exception>
+    private async Task GiveUpLeadershipAsync(RaftNode node, CancellationToken cancellationToken)
+    {
+        var transfers = options.Value.TransferLeadershipOnShutdown;
+        if (transfers) await node.BeginShutdownAsync(cancellationToken).ConfigureAwait(false);
+
+        // Also without a transfer: this node would repeat the interrupted work after its restart.
+        await outboxes.DrainAsync().WaitAsync(DrainTimeout, Time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!transfers) return;
+
+        await Task.WhenAll(leaderServiceStops.Select(stop => stop(cancellationToken))).ConfigureAwait(false);
+
+        var transfer = new ShutdownTransfer(node.Id, () => node.State, node.TransferLeadershipAsync, logger, Time);
+        await transfer.TransferAsync(options.Value.LeadershipTransferTimeout, cancellationToken).ConfigureAwait(false);
+        _ = transfer.RepeatWhileLeaderAsync(options.Value.LeadershipTransferTimeout, stopped.Task);
+    }
+
+    /// <summary>Stops the node if it has started. Only the first call stops it; later calls wait for the first.</summary>
+    /// <remarks>The first call waits for the leader's work, so that work must not wait for the first call.</remarks>
+    private async Task StopOnceAsync(Func<RunningNode, Task> stop, CancellationToken cancellationToken)
+    {
+        if (Running is not { } running) return;
+        if (Interlocked.Exchange(ref stopping, 1) == 1)
+        {
+            if (!running.Node.IsCalledByLeaderWork)
+                await stopped.Task.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return;
+        }
+
+        try
+        {
+            await stop(running).ConfigureAwait(false);
+        }
+        finally
+        {
+            stopped.SetResult();
+            EndNodeStarted();       // last, because an observer may block
+        }
+    }
+
+    private async Task MonitorNodeAsync(RaftNode node)
+    {
+        try
+        {
+            await node.Completion.ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            logger.NodeHalted(failure, node.Id, failure.Message);
+            if (options.Value.StopHostOnFailure) StopHost();
+        }
+
+        history.OnStopped();
+    }
+
+    /// <summary>Stops the host, with an exit code that reports the failure unless the application has set one.</summary>
+    private void StopHost()
+    {
+        process.SetFailureExitCode();
+        lifetime.StopApplication();
+    }
+}

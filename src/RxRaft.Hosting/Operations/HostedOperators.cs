@@ -1,0 +1,22 @@
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+
+namespace RxRaft.Hosting;
+
+/// <summary>Answers the requests of operators at the node of a host, also those that other nodes pass on.</summary>
+internal sealed class HostedOperators(
+    IOptions<RaftOptions> options, NodeHistory history, INodeEnvironment environment, ILoggerFactory loggerFactory)
+{
+    private OperatorRequestHandler? handler;
+
+    /// <exception cref="RaftOperationException">The node has not started.</exception>
+    public OperatorRequestHandler Handler =>
+        handler ?? throw new RaftOperationException(RaftOperationFailure.Unavailable, "The node has not started: try again");
+
+    public void Start(RunningNode running)
+    {
+        var logger = loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory);
+        handler = new(running.Node, new(running, options.Value, history, environment.Time), environment.Time, logger);
+        running.Resources.Peers.Serve(handler.ReplyAsync);
+    }
+}

@@ -1,0 +1,171 @@
+using System.Net;
+using Microsoft.Extensions.Logging;
+
+namespace RxRaft.Hosting;
+
+/// <summary>All log messages, as source-generated methods that format nothing unless their level is enabled.</summary>
+internal static partial class LogMessages
+{
+    /// <summary>Category of the transitions of the node.</summary>
+    public const string NodeCategory = "RxRaft.Node";
+
+    /// <summary>Category of the connections to other nodes.</summary>
+    public const string TransportCategory = "RxRaft.Transport";
+
+    /// <summary>Category of start, stop and leader services.</summary>
+    public const string HostingCategory = "RxRaft.Hosting";
+
+    /// <summary>Creates a logger that ignores exceptions of its providers.</summary>
+    public static ILogger CreateExceptionSafeLogger(this ILoggerFactory loggerFactory, string category) =>
+        new ExceptionSafeLogger(loggerFactory.CreateLogger(category));
+
+    [LoggerMessage(EventId = 1, EventName = "Reason", Message = "{Node} {Term} {Kind}: {Reason}")]
+    public static partial void ReasonReported(
+        this ILogger logger, LogLevel level, NodeId node, Term term, string kind, Reason reason);
+
+    [LoggerMessage(EventId = 2, EventName = "TransportEvent", Message = "{Node} {Kind}: {Event}")]
+    public static partial void TransportEventReported(
+        this ILogger logger, LogLevel level, NodeId node, string kind, TransportEventText @event);
+
+    [LoggerMessage(3, LogLevel.Information, "{Node} of cluster {Cluster} starts: listens at {EndPoint}, storage is {Storage}")]
+    public static partial void NodeStarting(
+        this ILogger logger, NodeId node, ClusterId cluster, IPEndPoint endPoint, string storage);
+
+    [LoggerMessage(50, LogLevel.Warning, "{Count} messages of the node were dropped, because a log provider is too slow or blocks")]
+    public static partial void MessagesDropped(this ILogger logger, long count);
+
+    [LoggerMessage(4, LogLevel.Warning,
+        "{Node} has no DataDirectory: its vote and its log are only in memory. After a restart the other nodes reject it, "
+        + "and after a restart of all nodes the data is gone. Use this only for tests")]
+    public static partial void InMemoryStorageUsed(this ILogger logger, NodeId node);
+
+    [LoggerMessage(45, LogLevel.Warning,
+        "Cluster, Id, Listen and Peers are not set, and the environment is Development. So this process is the only node of the cluster "
+        + "'{Cluster}', at {EndPoint}, with its data in {Storage}")]
+    public static partial void SingleNodeAssumed(this ILogger logger, ClusterId cluster, IPEndPoint endPoint, string storage);
+
+    [LoggerMessage(44, LogLevel.Information,
+        "{Node} writes to {Directory}, inside the content root. A default host watches all files there, which can cost a fifth of the "
+        + "throughput: move the directory, or set the environment variable DOTNET_hostBuilder__reloadConfigOnChange=false")]
+    public static partial void DirectoryInContentRoot(this ILogger logger, NodeId node, string directory);
+
+    [LoggerMessage(5, LogLevel.Information,
+        "{Node} recovered {Entries} entries in {Changes} changes from {Segments} segments; new storage: {IsNew}")]
+    public static partial void StorageRecovered(
+        this ILogger logger, NodeId node, long entries, long changes, int segments, bool isNew);
+
+    [LoggerMessage(6, LogLevel.Warning,
+        "{Node} removed an incomplete write from the end of {File}: {Length} bytes at {Offset}. A crash had interrupted the write")]
+    public static partial void TornWriteRemoved(this ILogger logger, NodeId node, string file, long length, long offset);
+
+    [LoggerMessage(7, LogLevel.Critical, "{Node} has halted: {Error}")]
+    public static partial void NodeHalted(this ILogger logger, Exception failure, NodeId node, string error);
+
+    [LoggerMessage(8, LogLevel.Information, "{Node} stops and transfers leadership of {Term} to {Target}")]
+    public static partial void LeadershipTransferStarted(this ILogger logger, NodeId node, Term term, NodeId target);
+
+    [LoggerMessage(9, LogLevel.Information, "{Node} transferred leadership to {Target}")]
+    public static partial void LeadershipTransferCompleted(this ILogger logger, NodeId node, NodeId target);
+
+    [LoggerMessage(10, LogLevel.Warning, "{Node} could not transfer leadership to {Target}: {Outcome}")]
+    public static partial void LeadershipTransferFailed(this ILogger logger, NodeId node, NodeId target, string outcome);
+
+    [LoggerMessage(11, LogLevel.Information, "{Node} has stopped")]
+    public static partial void NodeStopped(this ILogger logger, NodeId node);
+
+    [LoggerMessage(12, LogLevel.Warning, "{Node} did not stop in time: pending requests and writes were abandoned")]
+    public static partial void NodeStopTimedOut(this ILogger logger, NodeId node);
+
+    [LoggerMessage(78, LogLevel.Warning, "{Node} has stopped without waiting longer for leader work that ignores its cancellation")]
+    public static partial void NodeStoppedBeforeItsWork(this ILogger logger, NodeId node);
+
+    [LoggerMessage(13, LogLevel.Information, "{Service} started: {Leadership}")]
+    public static partial void LeaderServiceStarted(this ILogger logger, string service, Leadership leadership);
+
+    [LoggerMessage(14, LogLevel.Information, "{Service} ended: {Leadership}, cancelled: {Cancelled}")]
+    public static partial void LeaderServiceEnded(this ILogger logger, string service, Leadership leadership, bool cancelled);
+
+    /// <summary>Work that is being stopped may fail in any way, such as with a token that its store refuses. That is no error.</summary>
+    public static void WorkFailed(this ILogger logger, Exception failure, string work, bool isStopping)
+    {
+        if (isStopping) logger.WorkFailedWhileStopping(failure, work);
+        else logger.WorkFailed(failure, work);
+    }
+
+    [LoggerMessage(15, LogLevel.Error, "The work of {Work} has failed, and starts again")]
+    private static partial void WorkFailed(this ILogger logger, Exception failure, string work);
+
+    [LoggerMessage(74, LogLevel.Warning, "The work of {Work} has failed while it was being stopped")]
+    private static partial void WorkFailedWhileStopping(this ILogger logger, Exception failure, string work);
+
+    [LoggerMessage(16, LogLevel.Warning, "{Service} did not return within {Timeout} after it was cancelled")]
+    public static partial void LeaderServiceStopTimedOut(this ILogger logger, string service, TimeSpan timeout);
+
+    [LoggerMessage(33, LogLevel.Warning,
+        "Attempt {Attempt} of the outbox item {Key} failed, and is repeated. {Omitted} earlier failures were not logged")]
+    public static partial void OutboxAttemptFailed(this ILogger logger, Exception failure, int attempt, string key, long omitted);
+
+    [LoggerMessage(30, LogLevel.Warning, "{Problem}")]
+    public static partial void QuorumLost(this ILogger logger, string problem);
+
+    [LoggerMessage(70, LogLevel.Information, "This process has joined the group '{Group}' as {Member}")]
+    public static partial void GroupJoined(this ILogger logger, string group, Guid member);
+
+    [LoggerMessage(71, LogLevel.Warning, "This process cannot join the group '{Group}' yet, and keeps trying: {Problem}")]
+    public static partial void JoinDelayed(this ILogger logger, string group, string problem);
+
+    [LoggerMessage(72, LogLevel.Error, "This process cannot join the group '{Group}', and keeps trying: {Problem}")]
+    public static partial void JoinRefused(this ILogger logger, string group, string problem);
+
+    [LoggerMessage(73, LogLevel.Warning, "This process has lost its lease in the group '{Group}', and stops its work: {Reason}")]
+    public static partial void MemberLeaseLost(this ILogger logger, string group, string reason);
+
+    [LoggerMessage(75, LogLevel.Warning, "The work on partition {Partition} of '{Group}' does not end: pass its token to every call")]
+    public static partial void PartitionWorkStuck(this ILogger logger, int partition, string group);
+
+    [LoggerMessage(76, LogLevel.Warning, "The work on {Count} partitions of '{Group}' keeps failing: they move if there is another member")]
+    public static partial void PartitionsKeepFailing(this ILogger logger, int count, string group);
+
+    [LoggerMessage(77, LogLevel.Information, "In the group '{Group}', {Reason}")]
+    public static partial void ShareWithheld(this ILogger logger, string group, string reason);
+
+    [LoggerMessage(17, LogLevel.Information, "{Node} records its inputs in the journal {Directory}")]
+    public static partial void JournalOpened(this ILogger logger, NodeId node, string directory);
+
+    [LoggerMessage(18, LogLevel.Warning, "{Node} has a problem with its journal: {Error}")]
+    public static partial void JournalIncomplete(this ILogger logger, NodeId node, string error);
+
+    [LoggerMessage(80, LogLevel.Warning, "The host does not start before it has the settings of the cluster: {Obstacle}")]
+    public static partial void SettingsAwaited(this ILogger logger, string obstacle);
+
+    [LoggerMessage(81, LogLevel.Error, "The setting '{Key}' is invalid for {Options}, which keeps its last valid values: correct it")]
+    public static partial void SettingsRejected(this ILogger logger, Exception failure, string key, string options);
+
+    [LoggerMessage(82, LogLevel.Error, "A listener of the configuration threw an exception at a change of the settings")]
+    public static partial void SettingsListenerFailed(this ILogger logger, Exception failure);
+
+    [LoggerMessage(83, LogLevel.Warning, "The host starts without the current settings, with {Values}: {Obstacle}")]
+    public static partial void SettingsNotAwaited(this ILogger logger, string values, string obstacle);
+
+    [LoggerMessage(84, LogLevel.Warning, "This process ignores the settings of the cluster, because {Switch} is true")]
+    public static partial void SettingsIgnored(this ILogger logger, string @switch);
+
+    [LoggerMessage(34, LogLevel.Warning, "{Node} keeps trying to delete a file: {Error}")]
+    public static partial void ObsoleteFileKept(this ILogger logger, NodeId node, string error);
+
+    [LoggerMessage(32, LogLevel.Warning, "An observer of {Stream} threw an exception and was unsubscribed")]
+    public static partial void ObserverFailed(this ILogger logger, Exception failure, string stream);
+
+    [LoggerMessage(31, LogLevel.Information, "{Node} has handled an operator's request '{Request}', received at {Receiver}: {Result}")]
+    public static partial void OperatorRequestEnded(
+        this ILogger logger, NodeId node, string request, NodeId receiver, string result);
+
+    [LoggerMessage(41, LogLevel.Information, "The client of {Cluster} is connected to {Address}")]
+    public static partial void ClientConnected(this ILogger logger, string cluster, string address);
+
+    [LoggerMessage(42, LogLevel.Warning, "The client of {Cluster} has no connection to {Address}: {Problem}")]
+    public static partial void ClientDisconnected(this ILogger logger, string cluster, string address, string problem);
+
+    [LoggerMessage(43, LogLevel.Error, "The client of {Cluster} has a problem with its certificate: {Problem}")]
+    public static partial void ClientCertificateProblem(this ILogger logger, string cluster, string problem);
+}

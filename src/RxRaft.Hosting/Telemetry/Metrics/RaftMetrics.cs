@@ -1,0 +1,88 @@
+using System.Collections.Generic;
+using System.Diagnostics.Metrics;
+using System.Linq;
+using System.Threading;
+using System.Threading.Tasks;
+
+namespace RxRaft.Hosting;
+
+/// <summary>The metrics of one node. They follow the conventions of OpenTelemetry.</summary>
+/// <remarks>Gauges and totals are read only when they are collected, and cost nothing before.</remarks>
+internal sealed class RaftMetrics
+{
+    /// <summary>Name of the meter and of the activity source.</summary>
+    public const string MeterName = "RxRaft";
+
+    private static readonly InstrumentAdvice<double> DurationBuckets = new()
+    {
+        HistogramBucketBoundaries =
+            [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10],
+    };
+
+    private readonly AttributeCounter preVotes, elections, proposals;
+    private readonly Histogram<double> proposalDuration;
+    private long electionsWon;
+
+    /// <param name="getState">Returns the current state of the node; null if it does not run.</param>
+    /// <param name="transport">The source of the transport metrics, unless it is simulated.</param>
+    /// <param name="outboxes">The source of the outbox metrics.</param>
+    public RaftMetrics(
+        IMeterFactory meterFactory, ResolvedRaftOptions options, Func<NodeState?> getState, ITransport transport,
+        Func<IEnumerable<OutboxMeasurement>>? measureOutboxes = null)
+    {
+        var meter = meterFactory.Create(new MeterOptions(MeterName)
+        {
+            Tags = [new("rxraft.cluster.name", options.Cluster.Name), new("rxraft.node.id", (long)options.NodeId.Value)],
+        });
+
+        preVotes             = new(meter, "rxraft.pre_votes", "{pre_vote}", "Pre-votes started, by reason",
+            ("rxraft.election.reason", MetricTagValues.CampaignReasons));
+        elections            = new(meter, "rxraft.elections", "{election}", "Elections started, by reason",
+            ("rxraft.election.reason", [.. MetricTagValues.CampaignReasons, MetricTagValues.Transfer]));
+        proposals            = new(meter, "rxraft.proposals", "{proposal}", "Proposals at this node, by outcome",
+            ("rxraft.proposal.outcome", MetricTagValues.Outcomes));
+        proposalDuration     = meter.CreateHistogram(
+            "rxraft.proposal.duration", "s", "Time of a proposal with all its attempts, by rxraft.proposal.outcome",
+            tags: null, DurationBuckets);
+        StorageWriteDuration = meter.CreateHistogram(
+            "rxraft.storage.write.duration", "s", "Time until a write to the storage is durable", tags: null, DurationBuckets);
+
+        meter.CreateObservableCounter(
+            "rxraft.election.wins", () => Interlocked.Read(ref electionsWon), "{election}", "Elections won by this node");
+        NodeGauges.Add(meter, getState);
+        OutboxMetrics.Add(meter, () => getState() is null || measureOutboxes is null ? [] : measureOutboxes());
+        if (transport is TcpTransport tcp) AddConnectionMetrics(meter, tcp, getState);
+    }
+
+    private static void AddConnectionMetrics(Meter meter, TcpTransport transport, Func<NodeState?> getState)
+    {
+        meter.CreateObservableGauge(
+            "rxraft.certificate.time_left", MeasureCertificate, "s", "Time until the certificate of this node or its authority expires");
+        meter.CreateObservableUpDownCounter(
+            "rxraft.client.connection.count", () => (long)transport.Clients.Count, "{connection}", "Remote clients that are connected");
+        TransportMetrics.Add(meter, () => transport.Counters, () => getState() is null ? [] : [.. transport.SendQueueSizes]);
+
+        IEnumerable<Measurement<double>> MeasureCertificate() =>
+            transport.CertificateExpiry - DateTimeOffset.UtcNow is { } timeLeft ? [new(timeLeft.TotalSeconds)] : [];
+    }
+
+    /// <summary>Durations of writes to the storage, in seconds.</summary>
+    public Histogram<double> StorageWriteDuration { get; }
+
+    /// <summary>Whether any listener collects the metrics of proposals.</summary>
+    public bool MeasuresProposals => proposalDuration.Enabled || proposals.IsEnabled;
+
+    public void CountPreVote(string reason) => preVotes.Increment(reason);
+
+    public void CountElection(string reason) => elections.Increment(reason);
+
+    public void CountElectionWon() => Interlocked.Increment(ref electionsWon);
+
+    public void RecordProposal(string outcome, TimeSpan duration)
+    {
+        proposals.Increment(outcome);
+        ExceptionSafeTelemetry.Invoke(() => proposalDuration.Record(duration.TotalSeconds, Tag("rxraft.proposal.outcome", outcome)));
+    }
+
+    public static KeyValuePair<string, object?> Tag(string name, object value) => new(name, value);
+}

@@ -1,0 +1,39 @@
+using System.Buffers;
+using System.Buffers.Binary;
+
+namespace RxRaft;
+
+/// <summary>An applied command in the data of a feed's message. client.proto describes the format.</summary>
+/// <param name="Index">The index of its entry.</param>
+/// <param name="Command">The serialized command.</param>
+/// <param name="Result">The serialized result; if that is lost, the reason in UTF-8.</param>
+/// <param name="IsResultLost">Whether the node cannot send the result.</param>
+internal readonly record struct ChangeRecord(LogIndex Index, ReadOnlyMemory<byte> Command, ReadOnlyMemory<byte> Result, bool IsResultLost)
+{
+    private const int CommandLengthOffset = 8, ResultLengthOffset = 12, IsResultLostOffset = 16, HeaderLength = 17;
+
+    /// <summary>The number of bytes in the data.</summary>
+    public int Length => HeaderLength + Command.Length + Result.Length;
+
+    /// <summary>Reads the record at the start of some data, and refers to its bytes.</summary>
+    /// <exception cref="ArgumentOutOfRangeException">The data ends within the record.</exception>
+    public static ChangeRecord Read(ReadOnlyMemory<byte> data)
+    {
+        var header = data.Span[..HeaderLength];
+        var command = data.Slice(HeaderLength, BinaryPrimitives.ReadInt32LittleEndian(header[CommandLengthOffset..]));
+        var result = data.Slice(HeaderLength + command.Length, BinaryPrimitives.ReadInt32LittleEndian(header[ResultLengthOffset..]));
+        return new(new(BinaryPrimitives.ReadUInt64LittleEndian(header)), command, result, header[IsResultLostOffset] != 0);
+    }
+
+    public void Write(IBufferWriter<byte> output)
+    {
+        var record = output.GetSpan(Length);
+        BinaryPrimitives.WriteUInt64LittleEndian(record, Index.Value);
+        BinaryPrimitives.WriteInt32LittleEndian(record[CommandLengthOffset..], Command.Length);
+        BinaryPrimitives.WriteInt32LittleEndian(record[ResultLengthOffset..], Result.Length);
+        record[IsResultLostOffset] = IsResultLost ? (byte)1 : (byte)0;
+        Command.Span.CopyTo(record[HeaderLength..]);
+        Result.Span.CopyTo(record[(HeaderLength + Command.Length)..]);
+        output.Advance(Length);
+    }
+}

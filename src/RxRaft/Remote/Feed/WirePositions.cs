@@ -1,0 +1,13 @@
+using RxRaft.Wire;
+
+namespace RxRaft;
+
+/// <summary>Converts positions to and from the messages of client.proto.</summary>
+internal static class WirePositions
+{
+    public static Position ToWire(this FeedPosition position) =>
+        new() { ClusterIdentity = position.History, Term = position.Term.Value, Index = position.Index.Value };
+
+    public static FeedPosition ToFeedPosition(this Position position) =>
+        new(position.ClusterIdentity, new Term(position.Term), new LogIndex(position.Index));
+}

@@ -1,0 +1,81 @@
+using System.Threading;
+using System.Threading.Tasks;
+using Google.Protobuf;
+using RxRaft.Wire;
+
+namespace RxRaft;
+
+/// <summary>Carries the attempts of a remote client's commands to the best node.</summary>
+internal sealed class RemoteChannel<TState, TCommand, TResult>(RequestSender sender, IStateMachine<TState, TCommand, TResult> stateMachine)
+    : ICommandChannel<TCommand, TResult>
+{
+    private readonly Func<Reply, TResult> decodeResult = reply => stateMachine.ResultSerializer.ReadAnswer(reply.Value.Value_.Memory);
+
+    public IRequestChannel Requests => sender;
+
+    /// <remarks>As many as one connection carries at a time.</remarks>
+    public int WindowSize => Credits.Window;
+
+    public MonotonicTime CoarseTime => Now;
+
+    private MonotonicTime Now => sender.Pool.Loop.Time;
+
+    /// <remarks>The node that receives the command checks whether its feature level is active.</remarks>
+    public PreparedCommand Prepare(TCommand command, string? idempotencyKey)
+    {
+        var bytes = stateMachine.CommandSerializer.ToByteString(command, nameof(command));
+        return new(bytes.Memory, PreparedCommand.GetFeatureLevel(stateMachine, command))
+        {
+            Key = idempotencyKey is null ? null : new(idempotencyKey, Now),
+        };
+    }
+
+    public Task<RequestOutcome<ClientSession>> OpenSession(bool isOrdered, long deadline, CancellationToken cancellationToken)
+    {
+        var caller = new AwaitedRequest<ClientSession>(request: default) { Deadline = deadline, CancellationToken = cancellationToken };
+        sender.Send(new() { OpenSession = new() { IsOrdered = isOrdered } }, DecodeSession, caller);
+        return caller.Task;
+    }
+
+    public Task<RequestOutcome<long>> ClaimStream(
+        Payload.ClaimStream claim, ulong clusterIdentity, long deadline, CancellationToken cancellationToken)
+    {
+        var caller = new AwaitedRequest<long>(request: default) { Deadline = deadline, CancellationToken = cancellationToken };
+        var message = new Claim
+        {
+            Name = claim.Name,
+            Session = new() { ClusterIdentity = clusterIdentity, Id = claim.Session.Value },
+            Previous = claim.Previous.Value,
+            Forgets = claim.Forgets,
+        };
+        sender.Send(new() { ClaimStream = message }, static reply => reply.AppliedCount, caller);
+        return caller.Task;
+    }
+
+    public void Send(ClientCommand<TResult> command)
+    {
+        var session = command.Session!;
+        var message = new Command
+        {
+            Session = new() { ClusterIdentity = session.ClusterIdentity, Id = session.Id.Value },
+            Sequence = command.GetOrCreateRequest().Sequence,
+            FirstUnanswered = session.FirstUnanswered,
+            Command_ = UnsafeByteOperations.UnsafeWrap(command.Prepared.Bytes),
+            FeatureLevel = command.Prepared.FeatureLevel,
+            Key = command.Prepared.Key is { } key ? Encode(key) : null,
+        };
+        sender.Send(new() { Command = message }, decodeResult, command);
+    }
+
+    private Key Encode(CommandKey key)
+    {
+        var knownTime = sender.Route.Connection?.ElapsedTicks ?? 0;
+        return new() { Text = key.Text, KnownTime = knownTime, CallAge = (Now - key.CallStart).Ticks };
+    }
+
+    private ClientSession DecodeSession(Reply reply) =>
+        new(new(reply.Session.Id), TimeSpan.FromMilliseconds(reply.Session.LifetimeMs), CoarseTime)
+        {
+            ClusterIdentity = reply.Session.ClusterIdentity,
+        };
+}

@@ -1,0 +1,235 @@
+using System.Collections.Generic;
+using System.Linq;
+using System.Threading;
+using System.Threading.Tasks;
+using Google.Protobuf;
+
+namespace RxRaft;
+
+/// <summary>Creates clients for processes outside a Raft cluster. In a host, use <c>AddRaftClient</c>.</summary>
+public static class RemoteClient
+{
+    /// <summary>Creates a client, which connects in the background and keeps reconnecting. The cluster need not run yet.</summary>
+    /// <param name="options">The cluster and its addresses.</param>
+    /// <param name="stateMachine">That of the nodes, in any version. The client uses only its serializers and feature levels.</param>
+    /// <exception cref="ArgumentException">An option is wrong; the message names every such option and its value.</exception>
+    public static RemoteClient<TState, TCommand, TResult> Connect<TState, TCommand, TResult>(
+        RemoteClientOptions options, IStateMachine<TState, TCommand, TResult> stateMachine)
+    {
+        ArgumentNullException.ThrowIfNull(stateMachine);
+        return new(new RequestSender(Validate(options), ClientVersion.Of(stateMachine)), stateMachine);
+    }
+
+    /// <summary>Creates a client of one part, with connections of its own. It need not know the main state machine.</summary>
+    /// <param name="options">The cluster and its addresses.</param>
+    /// <param name="part">That of the nodes, in any version.</param>
+    /// <exception cref="ArgumentException">An option is wrong; the message names every such option and its value.</exception>
+    public static RemoteClient<TState, TCommand, TResult> ConnectToPart<TState, TCommand, TResult>(
+        RemoteClientOptions options, RaftPart<TState, TCommand, TResult> part)
+    {
+        var wirePart = Encode(part);
+        var version = ClientVersion.Of(NoStateMachine.Instance) with { Parts = [part.Support] };
+        return new(new RequestSender(Validate(options), version) { Part = wirePart }, part.StateMachine);
+    }
+
+    /// <summary>Creates a client of a part, on the connections of another client.</summary>
+    internal static RemoteClient<TState, TCommand, TResult> ForPart<TState, TCommand, TResult>(
+        RequestSender sender, RaftPart<TState, TCommand, TResult> part) => new(sender.ForPart(Encode(part)), part.StateMachine);
+
+    private static Wire.Part Encode<TState, TCommand, TResult>(RaftPart<TState, TCommand, TResult> part)
+    {
+        ArgumentNullException.ThrowIfNull(part);
+        var machine = part.StateMachine;
+        return new() { Name = part.Name, MinFeatureLevel = machine.MinFeatureLevel, MaxFeatureLevel = machine.MaxFeatureLevel };
+    }
+
+    private static RemoteClientOptions Validate(RemoteClientOptions options)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        return options.FindProblems().ToList() is { Count: > 0 } problems
+            ? throw new ArgumentException(string.Join("; ", problems), nameof(options))
+            : options;
+    }
+}
+
+/// <summary>A client of a replicated state machine in other processes. It is thread-safe: use one for the whole process.</summary>
+/// <typeparam name="TState">The state of the state machine.</typeparam>
+/// <typeparam name="TCommand">The commands that clients propose.</typeparam>
+/// <typeparam name="TResult">The results that clients get.</typeparam>
+/// <remarks>
+/// §6. The nodes must call <c>ServeClients</c>. client.proto specifies the protocol. The client may be older or newer than the nodes: it
+/// skips the JSON members that it does not know. Any request may be rejected with <see cref="RejectionCause.ClientTooOld"/> or
+/// <see cref="RejectionCause.UnsupportedFeatureLevel"/>. A query whose result it cannot read has <see cref="RejectionCause.QueryFailed"/>.
+/// </remarks>
+public sealed class RemoteClient<TState, TCommand, TResult> : IRaftClient<TState, TCommand, TResult>, IStreamContext, IAsyncDisposable
+{
+    private readonly RequestSender sender;
+    private readonly IStateMachine<TState, TCommand, TResult> stateMachine;
+    private readonly RaftClient<TCommand, TResult> client;
+    private readonly RemoteFeed<TState, TCommand, TResult> feed;
+    private readonly CommandStreams<TCommand, TResult> streams;
+
+    internal RemoteClient(RequestSender sender, IStateMachine<TState, TCommand, TResult> stateMachine)
+    {
+        (this.sender, this.stateMachine) = (sender, stateMachine);
+        var channel = new RemoteChannel<TState, TCommand, TResult>(sender, stateMachine);
+        client = new(channel);
+        streams = new(channel);
+        feed = new(sender, stateMachine);
+        SharedFeed = new(feed, sender);
+    }
+
+    /// <summary>The node to which requests go at the moment: the leader if it can be reached. Null while none is connected.</summary>
+    public NodeId? CurrentNode => sender.Route.Connection?.Node;
+
+    /// <summary>The options with which the client was created, also by <c>AddRaftClient</c>.</summary>
+    public RemoteClientOptions Options => sender.Options;
+
+    /// <summary>Called with the identity of the cluster that has answered, before the answer is used. By default null.</summary>
+    /// <remarks>
+    /// The client itself keeps to its first cluster, and follows only a restore or a recovery. This is for an application that must not
+    /// continue even then. The identity is a number other than 0. While a query is observed, the function also gets the identity of a
+    /// cluster that was founded anew at most of the addresses. An exception ends the request or observation, and reaches its caller.
+    /// Called on any thread, also on several at once. It must not block. Set it before the first request.
+    /// </remarks>
+    /// <exception cref="InvalidOperationException">It is set after the client has used an answer without a check.</exception>
+    public Action<ulong>? CheckClusterIdentity
+    {
+        get => sender.CheckClusterIdentity;
+        set => sender.CheckClusterIdentity = value;
+    }
+
+    /// <inheritdoc/>
+    public IObservable<(LogIndex Index, TState State)> States => Observe(new Wire.Query(), stateMachine.StateSerializer);
+
+    bool IStreamContext.CanBlock => sender.Network.Workers.IsConcurrent;
+
+    internal RequestSender Sender => sender;
+
+    /// <summary>The feed for all pages of a web server.</summary>
+    internal SharedFeed<TState, TCommand, TResult> SharedFeed { get; }
+
+    /// <summary>Creates a client of a part of the same cluster. Keep it, because each one opens a session.</summary>
+    /// <param name="part">That of the nodes, in any version.</param>
+    /// <returns>A client that uses the connections of this one, and ends with it.</returns>
+    public IRaftClient<TPartState, TPartCommand, TPartResult> CreatePartClient<TPartState, TPartCommand, TPartResult>(
+        RaftPart<TPartState, TPartCommand, TPartResult> part) => RemoteClient.ForPart(sender, part);
+
+    /// <inheritdoc/>
+    /// <remarks>
+    /// The task completes without the thread pool, also after retries and reconnections. Code after the <c>await</c> runs on the pool,
+    /// or in its own context.
+    /// </remarks>
+    public Task<TResult> ProposeAsync(TCommand command, CancellationToken cancellationToken = default) =>
+        Propose(command, idempotencyKey: null, cancellationToken);
+
+    /// <inheritdoc/>
+    public Task<TResult> ProposeAsync(TCommand command, string idempotencyKey, CancellationToken cancellationToken = default)
+    {
+        CommandKey.ThrowIfInvalid(idempotencyKey);
+        return Propose(command, idempotencyKey, cancellationToken);
+    }
+
+    /// <inheritdoc/>
+    public Task<T> ReadAsync<TArgument, T>(
+        RaftQuery<TState, TArgument, T> query, TArgument argument, CancellationToken cancellationToken = default) =>
+        ReadAsync(Encode(query, argument), query.ResultSerializer, cancellationToken);
+
+    /// <inheritdoc/>
+    public Task<TState> ReadStateAsync(CancellationToken cancellationToken = default) =>
+        ReadAsync(new Wire.Query(), stateMachine.StateSerializer, cancellationToken);
+
+    /// <inheritdoc/>
+    public Task<(LogIndex Index, T Result)> ReadStaleAsync<TArgument, T>(
+        RaftQuery<TState, TArgument, T> query, TArgument argument, CancellationToken cancellationToken = default) =>
+        sender.ReadAsync(
+            new() { ReadStale = Encode(query, argument) }, reply => Decode(reply.Value, query.ResultSerializer), cancellationToken);
+
+    /// <inheritdoc/>
+    /// <remarks>A value is repeated if only members have changed that this client does not know.</remarks>
+    public IObservable<(LogIndex Index, T Result)> Observe<TArgument, T>(RaftQuery<TState, TArgument, T> query, TArgument argument) =>
+        Observe(Encode(query, argument), query.ResultSerializer);
+
+    /// <inheritdoc/>
+    /// <remarks>
+    /// The subscription moves between the nodes, and waits while none can be reached. It accepts a reset only when the cluster has a leader
+    /// and no connected node has delivered the next command. A state may be larger than a frame. Observers run on threads of RxRaft, one
+    /// item at a time. A slow one delays nothing else and skips nothing, until it is behind by <see cref="Limits.MaxFeedCommands"/>
+    /// or <see cref="Limits.MaxFeedBytes"/>. One that throws is unsubscribed, and reported to the log or standard error.
+    /// </remarks>
+    public IObservable<FeedItem<TState, TCommand, TResult>> Changes(FeedPosition? after = null, bool allowReset = true) =>
+        feed.Observe(filter: null, after, allowReset);
+
+    /// <inheritdoc/>
+    public IObservable<FeedItem<TState, TCommand, TResult>> Changes<TArgument>(
+        FeedFilter<TState, TCommand, TResult, TArgument> filter, TArgument argument, FeedPosition? after = null,
+        bool allowReset = true) =>
+        feed.Observe(Encode(filter, argument), after, allowReset);
+
+    /// <inheritdoc/>
+    public IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> ReadChangesAsync(
+        FeedPosition? after = null, bool allowReset = true, CancellationToken cancellationToken = default) =>
+        feed.ReadAsync(filter: null, after, allowReset, cancellationToken);
+
+    /// <inheritdoc/>
+    public IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> ReadChangesAsync<TArgument>(
+        FeedFilter<TState, TCommand, TResult, TArgument> filter, TArgument argument, FeedPosition? after = null, bool allowReset = true,
+        CancellationToken cancellationToken = default) =>
+        feed.ReadAsync(Encode(filter, argument), after, allowReset, cancellationToken);
+
+    /// <inheritdoc/>
+    public IAsyncEnumerable<TResult> ProposeStream(string name, Func<long, IAsyncEnumerable<TCommand>> getRemaining) =>
+        streams.Resume(name, getRemaining);
+
+    /// <inheritdoc/>
+    public Task ForgetStreamAsync(string name, CancellationToken cancellationToken = default) => streams.Forget(name, cancellationToken);
+
+    IAsyncEnumerable<TResult> IRaftClient<TState, TCommand, TResult>.ProposeInOrder(IAsyncEnumerable<TCommand> commands) =>
+        streams.Propose(commands);
+
+    void IStreamContext.ReportFailure(string stream, Exception failure) => sender.ReportObserverFailure(stream, failure);
+
+    /// <summary>Ends all requests and observations, and closes the connections.</summary>
+    public ValueTask DisposeAsync() => sender.DisposeAsync();
+
+    /// <summary>Makes one attempt to renew leases. Its task completes on the client's loop, so it does not need the thread pool.</summary>
+    internal Task<RequestOutcome<ReadOnlyMemory<byte>>> TryRenewAsync(byte[] request, CancellationToken cancellationToken)
+    {
+        var attempt = new AwaitedRequest<ReadOnlyMemory<byte>>(request: default, TaskCreationOptions.None)
+        {
+            Deadline = sender.CreateDeadline(),
+            CancellationToken = cancellationToken,
+        };
+        sender.Send(new() { Renew = UnsafeByteOperations.UnsafeWrap(request) }, static reply => reply.Value.Value_.Memory, attempt);
+        return attempt.Task;
+    }
+
+    private static Wire.Query Encode<TArgument, T>(RaftQuery<TState, TArgument, T> query, TArgument argument)
+    {
+        ArgumentNullException.ThrowIfNull(query);
+        return new() { Name = query.Name, Argument = query.ArgumentSerializer.ToByteString(argument, nameof(argument)) };
+    }
+
+    private static Wire.Query Encode<TArgument>(FeedFilter<TState, TCommand, TResult, TArgument> filter, TArgument argument)
+    {
+        ArgumentNullException.ThrowIfNull(filter);
+        return new() { Name = filter.Name, Argument = filter.ArgumentSerializer.ToByteString(argument, nameof(argument)) };
+    }
+
+    private static (LogIndex Index, T Result) Decode<T>(Wire.Value value, ISerializer<T> serializer) =>
+        (new(value.Index), serializer.ReadAnswer(value.Value_.Memory));
+
+    private Task<TResult> Propose(TCommand command, string? idempotencyKey, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(command);
+        return client.Propose(command, idempotencyKey, cancellationToken);
+    }
+
+    private Task<T> ReadAsync<T>(Wire.Query query, ISerializer<T> serializer, CancellationToken cancellationToken) =>
+        sender.ReadAsync(new() { Read = query }, reply => serializer.ReadAnswer(reply.Value.Value_.Memory), cancellationToken);
+
+    private IObservable<(LogIndex, T)> Observe<T>(Wire.Query query, ISerializer<T> serializer) =>
+        sender.Observe(new() { Observe = query, Part = sender.Part }, reply => Decode(reply.Value, serializer))
+            .Guard(failure => sender.ReportObserverFailure(
+                $"{nameof(RemoteClient)}.{(query.Name.Length == 0 ? nameof(States) : nameof(Observe))}", failure));
+}

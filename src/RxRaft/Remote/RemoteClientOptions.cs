@@ -1,0 +1,91 @@
+using System.Collections.Generic;
+
+namespace RxRaft;
+
+/// <summary>Where a <see cref="RemoteClient{TState, TCommand, TResult}"/> finds its cluster, and how long it waits.</summary>
+/// <remarks>To read options from a configuration, with files for TLS and a check of all names, use <c>AddRaftClient</c>.</remarks>
+public sealed record RemoteClientOptions
+{
+    internal static readonly TimeSpan DefaultSilenceTimeout = TimeSpan.FromSeconds(2);
+
+    /// <summary>The name of the cluster.</summary>
+    public required string Cluster { get; init; }
+
+    /// <summary>
+    /// Addresses of nodes, as host:port: those that the nodes use among themselves, or relays to them. One running node is enough,
+    /// because the client learns the others from it. Names are resolved again for new connections, and all their addresses are tried.
+    /// The client keeps to the cluster that most of them lead to at its start. It waits up to 1 s for a majority of them.
+    /// </summary>
+    public required IReadOnlyList<string> Addresses { get; init; }
+
+    /// <summary>
+    /// The client's certificate and the cluster's authorities, if the nodes use TLS. The certificate has the URI
+    /// <c>rxraft://cluster/client</c> or the DNS name <c>client.cluster.rxraft</c>, or is that of a node. With
+    /// <see cref="TlsOptions.WatchPemFiles"/>, new connections use changed files after about 2 s, unless a handshake would fail with them.
+    /// </summary>
+    public TlsOptions? Tls { get; init; }
+
+    /// <summary>Whether addresses other than loopback are used without TLS. Default: no.</summary>
+    public bool AllowPlaintext { get; init; }
+
+    /// <summary>The time for a command or a read, with all its retries. Above 0, or null for no limit. Default: 10 s.</summary>
+    public TimeSpan? RequestTimeout { get; init; } = RequestTimeouts.Default;
+
+    /// <summary>
+    /// A connection on which nothing arrives for this time after a request or a ping is replaced. An idle client pings the leader after
+    /// at most twice this time. A feed moves to another node when a mark is late by this time. 100 ms to 1 min. Default: 2 s.
+    /// </summary>
+    public TimeSpan SilenceTimeout { get; init; } = DefaultSilenceTimeout;
+
+    /// <summary>Called on another thread when a connection opens, ends or fails for a new reason. Exceptions are ignored.</summary>
+    public Action<ConnectionChange>? OnConnectionChanged { get; init; }
+
+    /// <summary>
+    /// Called on another thread when changed certificate files cannot be used (once), and when the certificate or one of its authorities
+    /// expires soon or is not valid (daily). The text says what to do. Exceptions are ignored.
+    /// </summary>
+    public Action<string>? OnCertificateProblem { get; init; }
+
+    /// <summary>Gets the name of a stream, and the exception of its observer. A host logs them.</summary>
+    internal Action<string, Exception> OnObserverFailed { get; init; } = ObserverGuard.WriteToStandardError;
+
+    /// <summary>The sockets, threads and clock to use.</summary>
+    internal INetwork Network { get; init; } = SocketNetwork.Default;
+
+    /// <exception cref="ArgumentException">The name is invalid.</exception>
+    internal ClusterId ClusterId => new(Cluster);
+
+    /// <summary>Returns a sentence for each option that is wrong.</summary>
+    internal IEnumerable<string> FindProblems()
+    {
+        if (FindClusterProblem() is { } clusterProblem) yield return clusterProblem;
+        if (Addresses is not { Count: > 0 }) yield return $"{nameof(Addresses)} is empty: give host:port of at least one node";
+        foreach (var address in Addresses ?? [])
+            if (FindProblem(address) is { } problem) yield return $"The address '{address}' is invalid: {problem}";
+        if (RequestTimeouts.FindProblem(RequestTimeout).Case is string timeoutProblem) yield return timeoutProblem;
+        if (SilenceTimeout.TotalSeconds is < 0.1 or > 60)
+            yield return $"{nameof(SilenceTimeout)} is {SilenceTimeout}: it must be 100 ms to 1 min";
+        foreach (var problem in Tls is null ? [] : FindTlsProblems(Tls)) yield return problem;
+    }
+
+    internal Seq<string> FindTlsProblems(TlsOptions tls) =>
+        tls is not { Certificate.HasPrivateKey: true, CertificateAuthorities.Count: > 0 }
+            ? Prelude.Seq1($"{nameof(Tls)} needs a certificate with its private key, and at least one authority")
+        : FindClusterProblem() is null && NodeCertificate.FindClientProblem(tls.Certificate, ClusterId) is { } problem
+            ? Prelude.Seq1(problem)
+        : CertificateUsage.FindProblem(tls, CertificateUsage.Client).ToSeq();
+
+    internal TlsSetup TlsSetup => new(Tls, ClusterId, "client") { FindProblems = FindTlsProblems };
+
+    /// <summary>Says why the client must not use an address; null if it may.</summary>
+    internal string? FindProblem(string? address) =>
+        PeerAddress.FindProblem(address ?? "", allowsAnyHost: Tls is not null || AllowPlaintext);
+
+    private string? FindClusterProblem() =>
+        ClusterId.FindProblem(Cluster ?? "").Case is string problem ? $"{nameof(Cluster)} is '{Cluster}': {problem}" : null;
+}
+
+/// <summary>The new condition of the connection to a node.</summary>
+/// <param name="Address">The address, as host:port.</param>
+/// <param name="Problem">Why there is no connection, in English; null if it has just opened.</param>
+public sealed record ConnectionChange(string Address, string? Problem);

@@ -1,0 +1,232 @@
+using System.Reactive.Concurrency;
+using System.Threading;
+using System.Threading.Tasks;
+using RxRaft.Wire;
+
+namespace RxRaft;
+
+/// <summary>Sends single attempts of a client's requests to the best node. Thread-safe.</summary>
+/// <remarks>
+/// §6.2. Attempts and pauses end on the client's loop: see <see cref="IRequestChannel.CallerTaskOptions"/> for where a caller continues.
+/// Deadlines are in the ticks of <see cref="IEventLoop.Time"/>.
+/// </remarks>
+internal sealed class RequestSender(RemoteClientOptions options, ClientVersion version, ConnectionPool? sharedPool = null)
+    : IRequestChannel, IAsyncDisposable
+{
+    private readonly ConnectionPool pool = sharedPool ?? new(options, version);
+    private volatile string? lastCause;
+    private volatile bool hasUncheckedAnswer;
+
+    /// <summary>The part that all requests are for; null for the main state machine.</summary>
+    public Part? Part { get; init; }
+
+    public RemoteClientOptions Options => options;
+
+    public Route Route => pool.Route;
+
+    public ConnectionPool Pool => pool;
+
+    public INetwork Network => options.Network;
+
+    /// <summary>A node whose feed sends nothing for this time, not even a mark, is behind or has no leader.</summary>
+    public TimeSpan MaxFeedSilence => FeedConfirmations.Interval + options.SilenceTimeout;
+
+    /// <summary>Gets the cluster's identity from each value and new session, before they are used. An exception ends the request.</summary>
+    public Action<ulong>? CheckClusterIdentity
+    {
+        get;
+        set => field = value is null || !hasUncheckedAnswer ? value : throw new InvalidOperationException(
+            $"The client has already used an answer without a check: set {nameof(CheckClusterIdentity)} before the first request");
+    }
+
+    public CancellationToken Closed => pool.Closed;
+
+    public TaskCreationOptions CallerTaskOptions => Network.CallerTaskOptions;
+
+    private long Now => pool.Loop.Time.SinceStart.Ticks;
+
+    /// <summary>Returns a sender that uses the connections of this one, and ends with it.</summary>
+    public RequestSender ForPart(Part part) => new(options, version, pool) { Part = part };
+
+    public void CheckIdentity(ulong identity)
+    {
+        if (CheckClusterIdentity is { } check) check(identity);
+        else if (!hasUncheckedAnswer) hasUncheckedAnswer = true;
+    }
+
+    /// <summary>Calls the check for a cluster that has replaced the client's own, because no answer ever comes from there.</summary>
+    public void CheckReplacement(ClientRoute route)
+    {
+        if (CheckClusterIdentity is not { } check || route.Replacement.Case is not ClusterIdentity replacement) return;
+
+        check(route.Cluster.Own.Value);
+        check(replacement.Value);
+    }
+
+    public void ReportObserverFailure(string stream, Exception failure) => options.OnObserverFailed(stream, failure);
+
+    public void RunContinuation(IThreadPoolWorkItem continuation) => Network.RunContinuation(continuation);
+
+    public long CreateDeadline() =>
+        options.RequestTimeout is { } timeout ? Now + Math.Min(timeout.Ticks, long.MaxValue / 2) : RequestTimeouts.Never;
+
+    public bool HasPassed(long deadline) => Now >= deadline;
+
+    public RequestOutcome CreateTimeout() => new RequestOutcome.Unknown { TimeoutCause = DescribeDelay() };
+
+    public void ThrowIfClosed(CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        ObjectDisposedException.ThrowIf(Closed.IsCancellationRequested, typeof(RemoteClient));
+    }
+
+    public TimeSpan GetPause(long deadline, int failures) =>
+        RetryPace.GetPause(failures, pool.Loop.Time - Route.Since, timeLeft: new(deadline - Now), Network.CreateRandomness());
+
+    /// <summary>Waits a little longer after each failure, but not when there is a better node.</summary>
+    public async Task Pause(long deadline, int failures, CancellationToken cancellationToken)
+    {
+        var ended = new TaskCompletionSource();
+        using var wake = CancellationTokenSource.CreateLinkedTokenSource(Route.Replaced, Closed, cancellationToken);
+        using var timer = pool.Loop.Schedule(GetPause(deadline, failures), () => ended.TrySetResult());
+        wake.Token.UnsafeRegister(_ => ended.TrySetResult(), state: null);
+        await ended.Task.ContinueInline();
+    }
+
+    /// <summary>Makes one attempt of a request. It ends when the route changes, and at the deadline.</summary>
+    /// <param name="request">The connection keeps it. Repeat only a copy.</param>
+    /// <param name="decode">Converts a reply with a value or a session.</param>
+    /// <param name="caller">Has the deadline and the token, and gets one call of <c>OnOutcome</c> or <c>OnFailure</c>.</param>
+    public void Send<T>(Request request, Func<Reply, T> decode, PendingRequest<T> caller)
+    {
+        request.Part = Part;
+        var route = pool.Route;
+        if (route.Connection is not null) new Attempt<T>(this, route, request, decode, caller).Start();
+        else caller.OnOutcome(new RequestOutcome<T>.NotLeader(Leader: default));
+    }
+
+    /// <summary>Repeats a read until it succeeds, is rejected or times out.</summary>
+    /// <remarks>The value is decoded where the caller continues, because a large one would delay the loop.</remarks>
+    public async Task<T> ReadAsync<T>(Request request, Func<Reply, T> decode, CancellationToken cancellationToken)
+    {
+        var deadline = CreateDeadline();
+        for (var failures = 1; ; failures++)
+        {
+            ThrowIfClosed(cancellationToken);
+            var attempt = new AwaitedRequest<Reply>(request: default, CallerTaskOptions)
+            {
+                Deadline = deadline,
+                CancellationToken = cancellationToken,
+            };
+            Send(request, static reply => reply, attempt);
+            var outcome = await attempt.Task.ContinueInline();
+            if (outcome.HasResult || outcome is RequestOutcome<Reply>.Rejected)
+                return Decode(request, outcome.GetResult(), decode).GetResult();
+
+            request = request.Clone();
+
+            // The pause ends on the loop, where a timeout must not reach the caller.
+            await this.ForCaller(this.WaitBeforeRetry(deadline, failures, cancellationToken)).ContinueInline();
+        }
+    }
+
+    public ValueTask DisposeAsync() => sharedPool is null ? pool.DisposeAsync() : default;
+
+    /// <summary>Says why requests do not complete at the moment.</summary>
+    public string DescribeDelay()
+    {
+        var cause = pool.Route.Connection is { } connection ? lastCause ?? $"{connection.Node} has not answered" : "no node is connected";
+        return pool.State.Problems is { Length: > 0 } problems ? $"{cause} ({problems})" : cause;
+    }
+
+    public string DescribeUnreadable(string subject, Exception failure) => $"this client cannot read {subject}, and may be too old for it "
+        + TextFormat.Invariant($"(its MaxFeatureLevel is {Part?.MaxFeatureLevel ?? version.MaxFeatureLevel}): {failure.Message}");
+
+    private RequestOutcome<T> Decode<T>(Request request, Reply reply, Func<Reply, T> decode)
+    {
+        try
+        {
+            return new RequestOutcome<T>.Applied(decode(reply));
+        }
+        catch (Exception failure)
+        {
+            var reason = DescribeUnreadable("the result", failure);
+            return request.Command is null
+                ? new RequestOutcome<T>.Rejected(RejectionCause.QueryFailed, reason)
+                : new RequestOutcome<T>.ResultLost(reason);
+        }
+    }
+
+    public RequestOutcome<T> ToOutcome<T>(Request request, Reply reply, Func<Reply, T> decode)
+    {
+        lastCause = reply.HasRetry ? reply.Retry : reply.HasUnknown ? reply.Unknown : null;
+        if ((reply.Value?.ClusterIdentity ?? reply.Session?.ClusterIdentity) is { } identity) CheckIdentity(identity);
+        return reply.KindCase switch
+        {
+            Reply.KindOneofCase.Value when request is { OpenSession: null, ClaimStream: null } => Decode(request, reply, decode),
+            Reply.KindOneofCase.Session when request.OpenSession is not null => new RequestOutcome<T>.Applied(decode(reply)),
+            Reply.KindOneofCase.AppliedCount when request.ClaimStream is not null => new RequestOutcome<T>.Applied(decode(reply)),
+            Reply.KindOneofCase.Failed => new RequestOutcome<T>.Failed(reply.Failed.ExceptionType, reply.Failed.Message),
+            Reply.KindOneofCase.Rejected => RequestOutcome<T>.From(reply.Rejected.ToOutcome()),
+            Reply.KindOneofCase.Retry => new RequestOutcome<T>.Busy(reply.Retry),
+            Reply.KindOneofCase.Unknown => new RequestOutcome<T>.Unknown(),
+            Reply.KindOneofCase.SessionExpired when request.Command is { } command =>
+                new RequestOutcome<T>.SessionExpired(new(command.Session.Id)),
+            Reply.KindOneofCase.ResultLost when request.Command is not null => new RequestOutcome<T>.ResultLost(reply.ResultLost),
+            _ => throw new RaftRequestException(
+                new RequestOutcome.Unknown(), "The node has sent a reply that this client does not know: update RxRaft"),
+        };
+    }
+
+    /// <summary>A request on a route with a connection. The first of its reply, its deadline and its cancellation ends it.</summary>
+    private sealed class Attempt<T>(RequestSender sender, Route route, Request request, Func<Reply, T> decode, PendingRequest<T> caller)
+        : IReplyReceiver
+    {
+        private readonly ulong id = route.Connection!.CreateId();
+        private readonly long deadline = caller.Deadline;
+        private CancellationTokenRegistration cancellation;
+
+        /// <remarks>It passes when the route is replaced, which also happens when the client is disposed.</remarks>
+        public long Deadline => route.Replaced.IsCancellationRequested ? 0 : deadline;
+
+        public void Start()
+        {
+            var token = caller.CancellationToken;
+            cancellation = token.UnsafeRegister(static attempt => ((Attempt<T>)attempt!).End(reply: null), this);
+            route.Connection!.Send(id, request, this);
+
+            // Until now, neither of the two could end the attempt.
+            if (token.IsCancellationRequested || route.Replaced.IsCancellationRequested) End(reply: null);
+        }
+
+        public void OnReply(Reply reply) => End(reply);
+
+        public void OnOverdue() => End(reply: null);
+
+        private void End(Reply? reply)
+        {
+            if (!route.Connection!.Remove(id)) return;
+
+            cancellation.Unregister();
+            RequestOutcome<T> outcome;
+            try
+            {
+                outcome = reply is null ? EndWithoutReply() : sender.ToOutcome(request, reply, decode);
+            }
+            catch (Exception failure)
+            {
+                caller.OnFailure(failure);
+                return;
+            }
+
+            caller.OnOutcome(outcome);
+        }
+
+        private RequestOutcome<T> EndWithoutReply()
+        {
+            sender.ThrowIfClosed(caller.CancellationToken);
+            sender.lastCause = null;
+            return new RequestOutcome<T>.Unknown();
+        }
+    }
+}

@@ -1,0 +1,64 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+using Google.Protobuf;
+
+namespace RxRaft;
+
+/// <summary>Converts a client's values to and from the messages of client.proto.</summary>
+[UnconditionalSuppressMessage("Trimming", "IL2026", Justification = Trimming.OwnResolver)]
+internal static class SerializerExtensions
+{
+    private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> TolerantOptions = [];
+
+    /// <exception cref="ArgumentException">The serializer has thrown the inner exception.</exception>
+    public static ByteString ToByteString<T>(this ISerializer<T> serializer, T value, string parameterName)
+    {
+        try
+        {
+            return serializer.SerializeForFrame(value, int.MaxValue);
+        }
+        catch (Exception failure)
+        {
+            throw new ArgumentException($"The {parameterName} cannot be serialized: {failure.Message}", parameterName, failure);
+        }
+    }
+
+    /// <exception cref="InvalidOperationException">The value does not fit into a frame. Its serializer was stopped early.</exception>
+    public static ByteString SerializeForFrame<T>(this ISerializer<T> serializer, T value, int maxFrameBytes)
+    {
+        var buffer = SerializationBuffer.Rent(maxFrameBytes);
+        serializer.Serialize(value, buffer);
+        return UnsafeByteOperations.UnsafeWrap(buffer.Complete());
+    }
+
+    /// <summary>Reads an argument, and returns a function that serializes the result for a state and a MaxFrameBytes.</summary>
+    public static Func<object?, int, ByteString> Bind(this RaftQuery query, ReadOnlyMemory<byte> argument)
+    {
+        var write = query.BindWriter(argument);
+        return (state, maxFrameBytes) =>
+        {
+            var buffer = SerializationBuffer.Rent(maxFrameBytes);
+            write(state, buffer);
+            return UnsafeByteOperations.UnsafeWrap(buffer.Complete());
+        };
+    }
+
+    /// <summary>Reads a result or a state that a node has sent, and skips the JSON members that this program does not know.</summary>
+    /// <remarks>A node must refuse them, because its state would differ from that of its peers. A client replicates nothing.</remarks>
+    public static T ReadAnswer<T>(this ISerializer<T> serializer, ReadOnlyMemory<byte> bytes) =>
+        serializer is SystemTextJsonSerializer<T> json
+            ? JsonSerializer.Deserialize<T>(bytes.Span, TolerantOptions.GetValue(json.Options, CreateTolerantCopy))!
+            : serializer.Deserialize(bytes);
+
+    private static JsonSerializerOptions CreateTolerantCopy(JsonSerializerOptions options) => new(options)
+    {
+        UnmappedMemberHandling = JsonUnmappedMemberHandling.Skip,
+        TypeInfoResolver = options.TypeInfoResolver!.WithAddedModifier(contract =>
+        {
+            if (contract.UnmappedMemberHandling is not null) contract.UnmappedMemberHandling = JsonUnmappedMemberHandling.Skip;
+        }),
+    };
+}

@@ -1,0 +1,32 @@
+using System.Text;
+
+namespace RxRaft;
+
+/// <summary>Serializes each recent result once for all remote subscribers of a node. Thread-safe.</summary>
+internal sealed class ChangeEncoder<TResult>(ISerializer<TResult> serializer, int maxFrameBytes, int windowBytes)
+{
+    private readonly RecentValues<Encoded> results = new(windowBytes);
+
+    /// <summary>Returns the record of a command.</summary>
+    public ChangeRecord Encode(FeedPosition position, AppliedCommand<TResult> applied)
+    {
+        if (!results.TryGet(position, out var result)) result = results.Add(position, EncodeResult(applied.Result));
+        return new(applied.Index, applied.Bytes, result.Bytes, result.IsLost);
+    }
+
+    private Encoded EncodeResult(TResult result)
+    {
+        try
+        {
+            var bytes = serializer.SerializeForFrame(result, maxFrameBytes);
+            return new(bytes.ToByteArray(), IsLost: false);       // without the serializer's spare room
+        }
+        catch (Exception failure)
+        {
+            var reason = $"the node cannot send it: {Handshake.SanitizeForLog(failure.Message)}";
+            return new(Encoding.UTF8.GetBytes(reason), IsLost: true);
+        }
+    }
+
+    private sealed record Encoded(byte[] Bytes, bool IsLost);
+}

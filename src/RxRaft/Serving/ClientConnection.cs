@@ -1,0 +1,240 @@
+using System.Collections.Generic;
+using System.Reactive.Concurrency;
+using System.Reactive.Disposables;
+using System.Threading;
+using System.Threading.Tasks;
+using RxRaft.Wire;
+
+namespace RxRaft;
+
+/// <summary>The connection of one remote client, at a node. It reads requests as far as the client's <see cref="Credits"/> allow.</summary>
+/// <remarks>
+/// It runs on a loop that other clients may share. Reads, observations, feeds and renewals run the application's code, so they run on
+/// workers. Each of the four has its own lane, and delays neither the others nor commands and pings. The replies to commands are written
+/// on the node's reply thread.
+/// </remarks>
+internal sealed class ClientConnection : IDisposable
+{
+    private readonly Connection connection;
+    private readonly ClientVersion client;
+    private readonly IRequestHandler handler;
+    private readonly TcpTransportOptions options;
+    private readonly ReducerRunner<Credits, CreditInput, CreditEffect> credits;
+    private readonly MessageLane<QueuedReply> replies, commandReplies, readReplies, renewalReplies;
+    private readonly ClientSubscriptions subscriptions;
+    private readonly CancellationDisposable ended = new();
+    private readonly SingleAssignmentDisposable statusChanges = new();
+    private (Request Request, int Cost)? waitingRequest;
+    private List<(ReplyTarget Target, Query Query)> arrivedReads = [];
+    private RequestScope scopeOfReads;
+    private bool hasQueuedCommands;
+
+    // The writers of the lanes use these, too.
+    private int creditsInUse;
+    private bool awaitsCredits, isStatusQueued;
+
+    private ClientConnection(Connection connection, ClientVersion client, IRequestHandler handler, TcpTransportOptions options)
+    {
+        (this.connection, this.client, this.handler, this.options) = (connection, client, handler, options);
+        credits = new(Loop, Credits.Start(options.FrameTimeout, Loop.Time), () => new CreditInput.Tick(connection.Traffic), Execute);
+        replies = CreateLane(lane => Loop.Schedule(lane.Execute));
+        commandReplies = CreateLane(handler.QueueContinuation);
+        readReplies = CreateLane(RunOnWorker);
+        renewalReplies = CreateLane(RunOnWorker);
+        subscriptions = new(Loop, CreateLane(RunOnWorker), CreateLane(RunOnWorker), new(options.Network.Workers));
+    }
+
+    private IEventLoop Loop => connection.Loop;
+
+    /// <summary>Serves a client until its connection or the node ends. Call it on the loop of the connection.</summary>
+    public static void Serve(Connection connection, ClientVersion client, IRequestHandler handler, TcpTransportOptions options) =>
+        new ClientConnection(connection, client, handler, options).Start();
+
+    public void Dispose()
+    {
+        credits.Dispose();
+        statusChanges.Dispose();
+        subscriptions.Dispose();
+        ended.Dispose();
+    }
+
+    private void Start()
+    {
+        connection.WhenClosed(_ => Dispose());
+        statusChanges.Disposable = handler.StatusChanges.Subscribe(_ => SendStatus(), onCompleted: connection.Dispose);
+        SendStatus();
+        connection.StartReading(Loop, OnBytes);
+    }
+
+    private void Execute(CreditEffect effect)
+    {
+        switch (effect)
+        {
+            case CreditEffect.SendStatus: SendStatus(); break;
+            case CreditEffect.ResumeReading: connection.StartReading(Loop, OnBytes); break;
+            case CreditEffect.TimeOut: connection.Close(new TimeoutException($"Nothing was read for {options.FrameTimeout}")); break;
+            default: throw Unreachable.Case(effect);
+        }
+    }
+
+    private void OnBytes()
+    {
+        credits.Step(new CreditInput.BytesRead(connection.BatchesSent));
+        try
+        {
+            while ((waitingRequest ??= TakeRequest()) is var (request, cost) && Credits.Fits(cost, Volatile.Read(ref creditsInUse)))
+            {
+                waitingRequest = null;
+                Interlocked.Add(ref creditsInUse, cost);
+                Accept(request, cost);
+            }
+        }
+        finally
+        {
+            StartRequests();        // also before a malformed frame, or its commands would wait for those of another client
+        }
+
+        if (waitingRequest is { } waiting) WaitForCredits(waiting.Cost);
+        else connection.ReadMore();
+    }
+
+    /// <summary>Returns the next request that needs a reply, and executes those before it that need none.</summary>
+    private (Request, int)? TakeRequest()
+    {
+        while (connection.Frames.TryTake(options.MaxFrameBytes, out var frame))
+        {
+            if (frame.Header.Kind != Proto.Kind.ClientRequest) continue;
+
+            var request = Handshake.Parse(Request.Parser, frame.Message);
+            if (request.HasCredit) subscriptions.Grant(request.Id, request.Credit);
+            else if (request.Cancel is not null) subscriptions.Remove(request.Id);
+            else return (request, Credits.GetCost(frame.Header.FrameLength));
+        }
+
+        return null;
+    }
+
+    private void Accept(Request request, int cost)
+    {
+        if (FindScope(request, In(replies)) is not { } scope) return;
+
+        hasQueuedCommands |= request.Command is not null;
+        if (request.Command is { } command)
+            CloseOnFailure(scope.Handler.EnqueueAsync(command, scope.Client, In(commandReplies), ended.Token));
+        else if (request.Read is { } query) AddRead(scope, In(readReplies), query);
+        else if (request.HasRenew) RenewOnWorker(scope, request, cost);
+        else if (request is not { Observe: null, Subscribe: null })
+            CloseOnFailure(subscriptions.AddAsync(scope, request, In(replies), ended.Token));
+        else CloseOnFailure(AnswerAsync(scope, request, In(request.ReadStale is null ? replies : readReplies)));
+
+        ReplyTarget In(MessageLane<QueuedReply> lane) => new(lane, request.Id, cost);
+    }
+
+    /// <returns>Null if the request was rejected.</returns>
+    private RequestScope? FindScope(Request request, ReplyTarget target)
+    {
+        try
+        {
+            if (request.Ping is not null) return new(handler, client);
+            if (request.Part is not { } part) return new(handler.GetHandler(PartLevel.Main), client);
+
+            var version = client with { MinFeatureLevel = part.MinFeatureLevel, MaxFeatureLevel = part.MaxFeatureLevel };
+            return new(handler.GetHandler(part.Name), version);
+        }
+        catch (RaftRequestException failure) when (failure.Outcome is RequestOutcome.Rejected(var cause, var reason))
+        {
+            target.Send(() => Rejections.CreateReply(cause, reason));
+            return null;
+        }
+    }
+
+    private void AddRead(RequestScope scope, ReplyTarget target, Query query)
+    {
+        if (scope != scopeOfReads && arrivedReads.Count > 0) StartRequests();
+        scopeOfReads = scope;
+        arrivedReads.Add((target, query));
+    }
+
+    /// <summary>Commands that have arrived together share one step. Reads share one linearizable read, which begins after them.</summary>
+    private void StartRequests()
+    {
+        if (hasQueuedCommands) handler.ProcessCommands();
+        hasQueuedCommands = false;
+        if (arrivedReads.Count == 0) return;
+
+        CloseOnFailure(AnswerReadsAsync(arrivedReads));
+        arrivedReads = [];
+    }
+
+    private async Task AnswerAsync(RequestScope scope, Request request, ReplyTarget target) =>
+        target.Send(await scope.Handler.ExecuteAsync(request, scope.Client, ended.Token).ContinueInline());
+
+    private void RenewOnWorker(RequestScope scope, Request request, int cost) =>
+        options.Network.Workers.Run(() => CloseOnFailure(RenewAsync(scope, request, cost)));
+
+    private async Task RenewAsync(RequestScope scope, Request request, int cost)
+    {
+        var createReply = await scope.Handler.ExecuteAsync(request, scope.Client, ended.Token).ContinueInline();
+        renewalReplies.AddAndWrite(new(request.Id, cost, createReply));
+    }
+
+    private async Task AnswerReadsAsync(List<(ReplyTarget Target, Query Query)> reads)
+    {
+        var answer = await scopeOfReads.Handler.ReadAsync(reads.Count, scopeOfReads.Client, ended.Token).ContinueInline();
+        foreach (var (target, query) in reads) target.Send(() => answer(query));
+    }
+
+    /// <summary>The client then repeats its requests on another connection.</summary>
+    private void CloseOnFailure(Task work)
+    {
+        if (work.IsCompletedSuccessfully) return;
+
+        work.ContinueWith(
+            failed => connection.Close(failed.Exception!.GetBaseException()), CancellationToken.None,
+            TaskContinuationOptions.OnlyOnFaulted | TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+    }
+
+    private void WaitForCredits(int cost)
+    {
+        credits.Step(new CreditInput.Exhausted(cost));
+        OnCreditsReturned();        // some may have returned just now
+    }
+
+    private void OnCreditsReturned()
+    {
+        if (waitingRequest is null) return;
+
+        Interlocked.Exchange(ref awaitsCredits, true);
+        credits.Step(new CreditInput.Returned(Volatile.Read(ref creditsInUse)));
+    }
+
+    /// <summary>Sends the status, unless one is still waiting to be created. For any thread.</summary>
+    private void SendStatus()
+    {
+        if (Interlocked.Exchange(ref isStatusQueued, true)) return;
+
+        replies.Add(new(Id: 0, Cost: 0, () =>
+        {
+            Interlocked.Exchange(ref isStatusQueued, false);
+            return handler.GetStatus();
+        }));
+    }
+
+    private MessageLane<QueuedReply> CreateLane(Action<Lane> runWriter) => new(connection, Proto.Kind.ClientReply, CreateReply, runWriter);
+
+    private void RunOnWorker(Lane lane) => options.Network.Workers.Run(lane.Execute);
+
+    private Reply? CreateReply(QueuedReply queued)
+    {
+        var reply = queued.Create();
+        reply?.Id = queued.Id;
+        if (queued.Cost > 0) ReturnCredits(queued.Cost);
+        return reply;
+    }
+
+    private void ReturnCredits(int count)
+    {
+        Interlocked.Add(ref creditsInUse, -count);
+        if (Interlocked.Exchange(ref awaitsCredits, false)) Loop.Schedule(OnCreditsReturned);
+    }
+}

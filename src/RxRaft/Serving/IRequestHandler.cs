@@ -1,0 +1,50 @@
+using System.Threading;
+using System.Threading.Tasks;
+using RxRaft.Wire;
+
+namespace RxRaft;
+
+/// <summary>The operations of a node that the connections of remote clients use. Thread-safe.</summary>
+/// <remarks>
+/// Replies are functions, which run when the connection can send them. So a client that reads nothing occupies no memory with replies.
+/// </remarks>
+internal interface IRequestHandler
+{
+    /// <summary>Emits after each change of the leader, the term, the members or the readiness. Completes when the node ends.</summary>
+    IObservable<Unit> StatusChanges { get; }
+
+    /// <summary>Completes when the result of a query may have changed. Call it before reading the state, to miss nothing.</summary>
+    IObservable<Unit> ObserveNextChange(Query query);
+
+    /// <summary>Returns the handler of a part or of <see cref="PartLevel.Main"/>, at the same node.</summary>
+    /// <exception cref="RaftRequestException">The node does not serve it.</exception>
+    IRequestHandler GetHandler(string part);
+
+    Reply GetStatus();
+
+    /// <inheritdoc cref="ClientAdmission.FindRejection"/>
+    RequestOutcome.Rejected? FindRejection(ClientVersion client);
+
+    /// <summary>Makes one attempt of a request, except a command or a read. A query uses the latest state for each reply.</summary>
+    Task<Func<Reply>> ExecuteAsync(Request request, ClientVersion client, CancellationToken cancellationToken);
+
+    /// <summary>Queues one attempt of a command. Call <see cref="ProcessCommands"/> after the last one that has arrived.</summary>
+    /// <returns>Completes when the attempt is queued or answered, which is nearly always at once.</returns>
+    Task EnqueueAsync(Command command, ClientVersion client, ReplyTarget target, CancellationToken cancellationToken);
+
+    /// <summary>Lets the node process the queued commands.</summary>
+    void ProcessCommands();
+
+    /// <summary>Runs work after the state machine has answered the commands that it is applying.</summary>
+    void QueueContinuation(IThreadPoolWorkItem work);
+
+    /// <summary>Makes one attempt for several reads that have already arrived, and returns the function that answers each.</summary>
+    Task<Func<Query, Reply>> ReadAsync(int count, ClientVersion client, CancellationToken cancellationToken);
+
+    /// <summary>Begins a subscription to the feed.</summary>
+    /// <exception cref="RaftRequestException">The client or its filter is rejected.</exception>
+    IFeedSender Subscribe(Subscription request, ClientVersion client, FeedOutput output);
+}
+
+/// <summary>The state machine that a request is for, and the client's version of it.</summary>
+internal readonly record struct RequestScope(IRequestHandler Handler, ClientVersion Client);

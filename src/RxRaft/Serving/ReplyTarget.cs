@@ -1,0 +1,42 @@
+using System.Reactive.Disposables;
+using System.Reactive.Linq;
+using RxRaft.Wire;
+
+namespace RxRaft;
+
+/// <summary>The place for the reply to one request.</summary>
+/// <param name="Lane">The lane of the connection for that kind of reply.</param>
+/// <param name="Id">That of the request.</param>
+/// <param name="Cost">The credits that return when the reply has been created.</param>
+internal readonly record struct ReplyTarget(MessageLane<QueuedReply> Lane, ulong Id, int Cost)
+{
+    /// <summary>Can be called from any thread.</summary>
+    /// <param name="createReply">Runs when the connection can send. Returns null if there is nothing to send.</param>
+    public void Send(Func<Reply?> createReply) => Lane.Add(new(Id, Cost, createReply));
+
+    /// <summary>Emits one slot when the connection can send, and completes. Fill it within <c>OnNext</c>, or nothing is sent.</summary>
+    public IObservable<ReplySlot> ObserveNextSlot() => Observable.Create<ReplySlot>(OfferSlot);
+
+    private IDisposable OfferSlot(IObserver<ReplySlot> observer)
+    {
+        Send(() =>
+        {
+            var slot = new ReplySlot();
+            observer.OnNext(slot);
+            observer.OnCompleted();
+            return slot.Reply;
+        });
+        return Disposable.Empty;
+    }
+}
+
+/// <summary>The room for one reply in the batch that a lane is writing.</summary>
+internal sealed class ReplySlot
+{
+    public Reply? Reply { get; private set; }
+
+    public void Fill(Reply reply) => Reply = reply;
+}
+
+/// <summary>A reply that waits for its connection. See <see cref="ReplyTarget"/>.</summary>
+internal readonly record struct QueuedReply(ulong Id, int Cost, Func<Reply?> Create);

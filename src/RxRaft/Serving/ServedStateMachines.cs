@@ -1,0 +1,36 @@
+using System.Collections.Generic;
+using System.Linq;
+
+namespace RxRaft;
+
+/// <summary>Finds the state machine that a request of a remote client is for. Thread-safe, once it is started.</summary>
+internal sealed class ServedStateMachines(
+    RaftNode node, ClientAdmission clients, Func<IReadOnlyDictionary<NodeId, string>> getAddresses) : IPartVisitor<IRequestHandler>
+{
+    private readonly Dictionary<string, IRequestHandler> handlers = [];
+
+    public IRequestHandler Add<TState, TCommand, TResult>(
+        RaftNode<TState, TCommand, TResult> view, Dictionary<string, RaftQuery> queries) =>
+        handlers[view.Part] = new RequestHandler<TState, TCommand, TResult>(view, clients.Options, getAddresses, queries, this);
+
+    /// <summary>Adds the parts of the node, and accepts clients. There must be at least one state machine.</summary>
+    public void Start()
+    {
+        foreach (var part in node.Runtime.Options.Parts) part.Accept(this);
+
+        // Any handler can do what concerns the whole node.
+        var first = handlers.Values.First();
+        clients.FindRejection = (part, client) => handlers.GetValueOrDefault(part)?.FindRejection(client);
+        clients.Handler = (connection, client) => ClientConnection.Serve(connection, client, first, clients.Options);
+    }
+
+    /// <exception cref="RaftRequestException">The node does not serve that state machine.</exception>
+    public IRequestHandler Get(string part) => handlers.GetValueOrDefault(part) ?? throw new RaftRequestException(part == PartLevel.Main
+        ? new RequestOutcome.Rejected(
+            RejectionCause.InvalidRequest, $"{node.Id} serves only its parts: call ServeClients there, after AddRaft with a state machine")
+        : new RequestOutcome.Rejected(
+            RejectionCause.PartNotActive, $"{node.Id} has no part '{Handshake.SanitizeForLog(part)}': add it to every node"));
+
+    public IRequestHandler Visit<TState, TCommand, TResult>(RaftPart<TState, TCommand, TResult> part) =>
+        Add(node.GetPart(part), part.Queries.ToDictionary(query => query.Name));
+}

@@ -1,0 +1,121 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Linq;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+
+namespace RxRaft;
+
+/// <summary>Extends the options of System.Text.Json where it would lose data without an error.</summary>
+[UnconditionalSuppressMessage("Trimming", "IL2026", Justification = Trimming.OwnResolver)]
+[UnconditionalSuppressMessage("Trimming", "IL2072", Justification = Trimming.UsedMembers)]
+[UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Trimming.UsedMembers)]
+internal static class StateJson
+{
+    /// <summary>A state must hold the deepest command, 64 levels, below its own members and with the labels of its collections.</summary>
+    private const int DefaultStateDepth = 256;
+
+    /// <summary>Options cache the contracts of their types, which are expensive to create.</summary>
+    private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> ForMessages = [], ForStates = [];
+
+    /// <summary>Returns an extended copy. The converters of the given options take precedence.</summary>
+    /// <param name="isForState">Whether to write all that a state machine can observe of a value, even if that needs unusual JSON.</param>
+    public static JsonSerializerOptions Extend(JsonSerializerOptions options, bool isForState) => options.IsReadOnly
+        ? (isForState ? ForStates : ForMessages).GetOrAdd(options, CreateCopy, isForState)
+        : CreateCopy(options, isForState);
+
+    private static JsonSerializerOptions CreateCopy(JsonSerializerOptions options, bool isForState)
+    {
+        // A converter begins a new scope of references, and the JSON of references could not be told from that of labels.
+        var collections = new CollectionConverters(writesKinds: isForState && options.ReferenceHandler is null);
+
+        // A source-generated resolver does not know the types that the extensions need.
+        var resolver = JsonTypeInfoResolver.Combine(options.TypeInfoResolver, FallbackContracts.Instance)
+            .WithAddedModifier(IncludeTupleItems)
+            .WithAddedModifier(RejectUnknownDerivedTypes)
+            .WithAddedModifier(OmitEndlessProperties)
+            .WithAddedModifier(MissingMembers.WriteRequiredNulls)
+            .WithAddedModifier(collections.AdaptProperties);
+        var copy = new JsonSerializerOptions(options)
+        {
+            TypeInfoResolver = isForState ? resolver.WithAddedModifier(OmitOnlyExactDefaults) : resolver,
+            Converters = { new LanguageExtConverters(), collections, new UtcDateTimeConverter() },
+        };
+        if (isForState)
+        {
+            // Only then does a missing member show an older snapshot. Older programs skip a null that they do not know.
+            var skipsUnknownNulls = copy.UnmappedMemberHandling == JsonUnmappedMemberHandling.Skip;
+            if (skipsUnknownNulls && copy.DefaultIgnoreCondition == JsonIgnoreCondition.WhenWritingNull)
+                copy.DefaultIgnoreCondition = JsonIgnoreCondition.Never;
+            if (copy.MaxDepth == 0) copy.MaxDepth = DefaultStateDepth;
+            copy.Converters.Add(new ExactStringConverter());
+            copy.Converters.Add(new ExactCharConverter());
+            copy.Converters.Add(new RawJsonConverter());
+            copy.Converters.Add(new OptionalJsonConverter());
+        }
+
+        copy.MakeReadOnly();
+        return copy;
+    }
+
+    /// <summary>System.Text.Json also omits 0.00m and -0.0, which are equal to the default, but do not behave like it.</summary>
+    private static void OmitOnlyExactDefaults(JsonTypeInfo contract)
+    {
+        foreach (var property in contract.Properties)
+        {
+            var condition = (property.AttributeProvider as MemberInfo)?.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition;
+            if ((condition ?? contract.Options.DefaultIgnoreCondition) != JsonIgnoreCondition.WhenWritingDefault
+                || !property.PropertyType.IsValueType || Nullable.GetUnderlyingType(property.PropertyType) is not null) continue;
+
+            var zero = RuntimeHelpers.GetUninitializedObject(property.PropertyType);
+            var zeroDigest = ValueDigest.Compute(zero);
+            property.ShouldSerialize = (_, value) => !zero.Equals(value) || ValueDigest.Compute(value) != zeroDigest;
+        }
+    }
+
+    /// <summary>Writes tuples exactly as <see cref="JsonSerializerOptions.IncludeFields"/> does, but changes no other type.</summary>
+    private static void IncludeTupleItems(JsonTypeInfo contract)
+    {
+        if (contract.Kind != JsonTypeInfoKind.Object || contract.Properties.Any(property => property.Get is not null)
+            || contract.Type is not { IsValueType: true, Namespace: nameof(System) } || !contract.Type.IsAssignableTo(typeof(ITuple)))
+            return;
+
+        contract.Properties.Clear();
+        foreach (var field in contract.Type.GetFields())
+        {
+            var name = contract.Options.PropertyNamingPolicy?.ConvertName(field.Name) ?? field.Name;
+            var item = contract.CreateJsonPropertyInfo(field.FieldType, name);
+            (item.Get, item.Set, item.AttributeProvider) = (field.GetValue, field.SetValue, field);
+            contract.Properties.Add(item);
+        }
+    }
+
+    /// <summary>A struct cannot contain itself. So a property like <see cref="Term.Next"/> is computed, and would never end.</summary>
+    private static void OmitEndlessProperties(JsonTypeInfo contract)
+    {
+        foreach (var property in contract.Properties)
+            if (contract.Type.IsValueType && property.PropertyType == contract.Type && property is { Set: null, CustomConverter: null })
+                property.Get = null;
+    }
+
+    /// <summary>By default an object of a derived type is written as its declared type. Only the value can reveal that.</summary>
+    private static void RejectUnknownDerivedTypes(JsonTypeInfo contract)
+    {
+        if (contract.Kind != JsonTypeInfoKind.Object || contract.Type.IsSealed || contract.Type.IsAbstract
+            || contract.PolymorphismOptions is { UnknownDerivedTypeHandling: not JsonUnknownDerivedTypeHandling.FailSerialization })
+            return;
+
+        var declared = contract.Type;
+        contract.OnSerializing = RequireExactType + contract.OnSerializing;
+
+        void RequireExactType(object value)
+        {
+            if (value.GetType() != declared)
+                throw new SerializationLossException(
+                    $"{value.GetType().Name} would be read back as {declared.Name}: add "
+                    + $"[JsonDerivedType(typeof({value.GetType().Name}), \"{value.GetType().Name}\")] to {declared.Name}");
+        }
+    }
+}

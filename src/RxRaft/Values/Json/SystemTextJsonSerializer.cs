@@ -1,0 +1,105 @@
+using System.Buffers;
+using System.Collections.Generic;
+using System.Diagnostics.CodeAnalysis;
+using System.Text.Json;
+
+namespace RxRaft;
+
+/// <summary>Serializes values as JSON in UTF-8 with System.Text.Json.</summary>
+/// <remarks>
+/// Uses a copy of the options that also supports tuples, and <c>Option</c>, <c>Seq</c>, <c>Arr</c>, <c>Lst</c>, <c>Set</c>,
+/// <c>HashSet</c>, <c>Map</c> and <c>HashMap</c> of LanguageExt. So that all machines read the same value, the sorted collections of .NET
+/// get <see cref="StringComparer.Ordinal"/> for strings, and a local <see cref="DateTime"/> becomes one in UTC. Converters in the options
+/// take precedence. Thread-safe.
+/// </remarks>
+[UnconditionalSuppressMessage("Trimming", "IL2026", Justification = Trimming.OwnResolver)]
+public sealed class SystemTextJsonSerializer<T> : ISerializer<T>
+{
+    /// <summary>Creates a serializer for commands, results and queries. It writes the usual JSON.</summary>
+    /// <param name="options">By default <see cref="JsonSerializerOptions.Default"/>.</param>
+    public SystemTextJsonSerializer(JsonSerializerOptions? options = null) : this(options, isForState: false) { }
+
+    private SystemTextJsonSerializer(JsonSerializerOptions? options, bool isForState) =>
+        Options = StateJson.Extend(options ?? FallbackContracts.DefaultOptions, isForState);
+
+    internal JsonSerializerOptions Options { get; }
+
+    /// <summary>Null unless this is the serializer of a state machine's states.</summary>
+    private Func<IEnumerable<T>>? GetInitialStates { get; init; }
+
+    private JsonSerializerOptions OptionsWithoutRequirements => UnknownMembers.Reject(Options);
+
+    private JsonSerializerOptions ReadOptions => field ??= GetInitialStates is null
+        ? MissingMembers.Reject(OptionsWithoutRequirements)
+        : MissingMembers.Reject(OptionsWithoutRequirements, GetInitialStates());
+
+    /// <summary>Creates a serializer for states, as <see cref="JsonStateMachine{TState, TCommand, TResult}"/> uses it.</summary>
+    /// <param name="options">By default <see cref="JsonSerializerOptions.Default"/>.</param>
+    /// <remarks>
+    /// It also restores the class of a collection behind an interface, <see cref="StringComparer.OrdinalIgnoreCase"/>, JSON values, and
+    /// texts with half a surrogate pair. Its JSON has labels and escapes for that, which other readers do not understand.
+    /// With a <c>ReferenceHandler</c> it writes no labels.
+    /// </remarks>
+    [SuppressMessage("Design", "CA1000", Justification = "It is a second constructor, with a name")]
+    public static SystemTextJsonSerializer<T> ForState(JsonSerializerOptions? options = null) => new(options, isForState: true);
+
+    internal static SystemTextJsonSerializer<T> ForState(JsonSerializerOptions? options, Func<IEnumerable<T>> getInitialStates) =>
+        new(options, isForState: true) { GetInitialStates = getInitialStates };
+
+    /// <inheritdoc/>
+    /// <exception cref="NotSupportedException">System.Text.Json cannot write the type.</exception>
+    /// <exception cref="InvalidOperationException">The value contains an object that would be read back as its base type.</exception>
+    public void Serialize(T value, IBufferWriter<byte> writer)
+    {
+        // Not disposed: Dispose flushes even after an exception, which may have come from the destination.
+        var json = new Utf8JsonWriter(writer);
+        JsonSerializer.Serialize(json, value, Options);
+        json.Flush();
+    }
+
+    /// <inheritdoc/>
+    /// <exception cref="JsonException">
+    /// The bytes are not valid JSON, or not of this type, or they contain an unknown member whose value is not null. Or they lack a
+    /// member that is always written, is not nullable, and has no default value in the constructor.
+    /// </exception>
+    public T Deserialize(ReadOnlyMemory<byte> bytes) =>
+        Read(bytes, static (data, options) => JsonSerializer.Deserialize<T>(data.Span, options)!);
+
+    /// <inheritdoc/>
+    /// <exception cref="JsonException">As for <see cref="Deserialize"/>.</exception>
+    public T DeserializeSequence(ReadOnlySequence<byte> bytes) => Read(bytes, ReadSequence);
+
+    private T Read<TBytes>(TBytes bytes, Func<TBytes, JsonSerializerOptions, T> read)
+    {
+        try
+        {
+            return read(bytes, ReadOptions);
+        }
+        catch (JsonException failure)
+        {
+            // A missing member has no exception of its own. All other faults of the JSON are thrown again here.
+            try
+            {
+                read(bytes, OptionsWithoutRequirements);
+            }
+            catch (Exception other) when (other is NullReferenceException or ArgumentException)
+            {
+                // A constructor has refused the null of the missing member.
+            }
+
+            throw MissingMembers.Explain(failure);
+        }
+    }
+
+    private static T ReadSequence(ReadOnlySequence<byte> bytes, JsonSerializerOptions options)
+    {
+        var reader = new Utf8JsonReader(bytes, new JsonReaderOptions
+        {
+            AllowTrailingCommas = options.AllowTrailingCommas,
+            CommentHandling = options.ReadCommentHandling,
+            MaxDepth = options.MaxDepth,
+        });
+        var value = JsonSerializer.Deserialize<T>(ref reader, options)!;
+        return reader.Read() ? throw new JsonException("More JSON follows the value") : value;
+    }
+}
