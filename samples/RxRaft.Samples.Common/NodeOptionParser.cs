@@ -18,11 +18,11 @@ internal static class NodeOptionParser
     public static Either<string, NodeId> ParseId(string text) =>
         Address.ParseNodeId(text).ToEither($"--id must be a whole number from 1 to {ulong.MaxValue}, not '{text}'");
 
-    public static Either<string, ClusterId> ParseClusterName(string text)
+    public static Either<string, ClusterName> ParseClusterName(string text)
     {
         try
         {
-            return new ClusterId(text);
+            return new ClusterName(text);
         }
         catch (ArgumentException exception)
         {
@@ -49,7 +49,7 @@ internal static class NodeOptionParser
     /// <summary>Parses the range of the election timeout.</summary>
     /// <param name="text">Two numbers of milliseconds, the smaller first, such as <c>150-300</c>.</param>
     /// <param name="electing">Creates settings with a minimum and a maximum election timeout.</param>
-    public static Either<string, ProtocolSettings> ParseElectionTimeout(string text, Func<TimeSpan, TimeSpan, ProtocolSettings> electing) =>
+    public static Either<string, ProtocolOptions> ParseElectionTimeout(string text, Func<TimeSpan, TimeSpan, ProtocolOptions> electing) =>
         text.Split('-') is [var first, var second]
         && ParseMilliseconds(first).Case is int minimum && ParseMilliseconds(second).Case is int maximum && minimum < maximum
             ? electing(TimeSpan.FromMilliseconds(minimum), TimeSpan.FromMilliseconds(maximum))

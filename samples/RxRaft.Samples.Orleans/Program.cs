@@ -17,14 +17,14 @@ if (builder.Configuration.GetValue<int?>("Silo") is { } number)
         .Configure<SiloOptions>(options => options.SiloName = $"silo{number}")
         .ConfigureEndpoints(IPAddress.Loopback, siloPort: 7410 + number, gatewayPort: 7420 + number)
         .Configure<ClusterMembershipOptions>(options => options.ProbeTimeout = TimeSpan.FromSeconds(1))     // notices a crash sooner
-        .UseRxRaftClustering(raft));
+        .UseRaftClustering(raft));
     await builder.Build().RunAsync();
     return;
 }
 
 builder.UseOrleansClient(client => client
     .Configure<ClientMessagingOptions>(options => options.ResponseTimeout = TimeSpan.FromSeconds(5))
-    .UseRxRaftClustering(raft));
+    .UseRaftClustering(raft));
 using var host = builder.Build();
 var stopping = host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
 await using var silos = new LocalSilos(count: 3, builder.Configuration["Data"]);

@@ -24,7 +24,7 @@ internal static partial class RuntimeChecks
             InitialConfiguration = cluster,
             Transport = network.Connect(id),
             Storage = new InMemoryStorage(),
-            Settings = ProtocolSettings.Paper,
+            Protocol = ProtocolOptions.Paper,
         }, KeyValueStateMachine.Instance)).ToList();
 
         using var isWritten = new CancellationTokenSource();

@@ -1,5 +1,4 @@
 using System.Net;
-using RxRaft.DistributedLock;
 using RxRaft.Hosting;
 
 namespace Workers;

@@ -238,7 +238,7 @@ public static class RaftEndpointRouteBuilderExtensions
     private static RouteHandlerBuilder Describe(this RouteHandlerBuilder endpoint, string name, string summary, params int[] failures)
     {
         foreach (var status in failures) endpoint.ProducesProblem(status);
-        return endpoint.WithName(name).WithSummary(summary).Produces<RaftStatus>();
+        return endpoint.WithName(name).WithSummary(summary).Produces<ClusterStatus>();
     }
 
     private static bool StartsOnlyWithQuorum(IServiceProvider services) =>

@@ -11,7 +11,7 @@ public static class Raft
     /// <param name="listedMembers">
     /// The nodes with which a blank node bootstraps a cluster, or which it asks to be added. Empty to wait for an operator.
     /// </param>
-    /// <param name="settings">Must be valid, see <see cref="ProtocolSettings.FindProblems()"/>.</param>
+    /// <param name="settings">Must be valid, see <see cref="ProtocolOptions.FindProblems()"/>.</param>
     /// <param name="recovered">The state from storage; <see cref="PersistentState.Empty"/> if the storage is new.</param>
     /// <param name="startId">A random number, different at each start of each node. Disk ids and cluster identities come from it.</param>
     /// <param name="address">Where other nodes can reach this one; null if that is unknown.</param>
@@ -19,7 +19,7 @@ public static class Raft
     /// <param name="parts">All state machines of the node. By default a main one at level 1.</param>
     /// <exception cref="InvariantViolationException">The library level of the log is too high, or the metadata is missing.</exception>
     public static Transition Boot(
-        NodeId self, ClusterConfiguration listedMembers, ProtocolSettings settings, PersistentState recovered, ulong startId,
+        NodeId self, ClusterConfiguration listedMembers, ProtocolOptions settings, PersistentState recovered, ulong startId,
         string? address = null, int maxLibraryLevel = ClusterMetadata.MaxLibraryLevel, IReadOnlyList<PartSupport>? parts = null)
     {
         Require(recovered.Log.Configuration.Metadata.LibraryLevel <= maxLibraryLevel,
@@ -63,17 +63,17 @@ public static class Raft
     private static Transition ReportStart(NodeState state)
     {
         var started = new Reason.Started(state.Self, state.CurrentTerm, state.VotedFor, state.LastLog);
-        return state.Settings.Warnings.Fold(
+        return state.Options.Warnings.Fold(
             state.WithReason(started), (transition, warning) => transition.WithReason(new Reason.SettingsWarning(warning)));
     }
 
     /// <summary>Returns the state before the start: a follower with what is in its storage, and nothing committed.</summary>
     private static NodeState Recover(
-        NodeId self, ClusterConfiguration listedMembers, ProtocolSettings settings, PersistentState recovered, DiskId newDisk)
+        NodeId self, ClusterConfiguration listedMembers, ProtocolOptions settings, PersistentState recovered, DiskId newDisk)
     {
         var log = recovered.Log;
         var metadata = recovered.Metadata ?? NodeMetadata.CreateBlank(newDisk);
-        if (!settings.ChecksReplay) metadata = metadata with { ReplayDigest = null };
+        if (!settings.CheckReplay) metadata = metadata with { ReplayDigest = null };
         var identity = new IdentityState(metadata, new(listedMembers, Deadline: MonotonicTime.Zero), PromiseEnd: MonotonicTime.Zero);
         return new(
             self, recovered.CurrentTerm, recovered.VotedFor, log, CommitIndex: LogIndex.Zero, LastApplied: LogIndex.Zero,

@@ -1,11 +1,12 @@
 using System.Diagnostics.Metrics;
 using Medallion.Threading;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using RxRaft;
+using RxRaft.DistributedLock;
 using RxRaft.Hosting;
 
-namespace RxRaft.DistributedLock;
+namespace Microsoft.Extensions.DependencyInjection;
 
 /// <summary>Adds distributed locks to a cluster.</summary>
 public static class RaftLockExtensions

@@ -34,7 +34,7 @@ public static class InMemoryRaftExtensions
             options.StopHostOnFailure = false;      // it would set the exit code of the test runner
 
             // With the priority 0, the only node would run no leader work.
-            options.Settings = options.Settings with { LeaderPriority = ProtocolSettings.Default.LeaderPriority };
+            options.Protocol = options.Protocol with { LeaderPriority = ProtocolOptions.Default.LeaderPriority };
         });
     }
 

@@ -39,7 +39,7 @@ public sealed class SimulatedClient
     {
         if (IsRunning) throw new InvalidOperationException($"{Name} is already running: call cluster.Crash, Kill or Stop first");
 
-        application = Hosts.AddApplication(new(Name, Cluster.Nodes, Cluster.Options.Settings), clock, () => pauses.IsPaused, Register);
+        application = Hosts.AddApplication(new(Name, Cluster.Nodes, Cluster.Options.Protocol), clock, () => pauses.IsPaused, Register);
         Publish("started");
         application.Start(onExited: () => End("stopped"));
     }

@@ -6,7 +6,7 @@ namespace RxRaft.Testing;
 /// <param name="Name">That of the process.</param>
 /// <param name="Nodes">All nodes of the cluster.</param>
 /// <param name="Settings">What the test has set for the process. Its registration may override it.</param>
-internal sealed record SimulatedDeployment(string Name, IReadOnlyList<NodeId> Nodes, ProtocolSettings Settings)
+internal sealed record SimulatedDeployment(string Name, IReadOnlyList<NodeId> Nodes, ProtocolOptions Settings)
 {
     /// <summary>Returns by how much the date of its machine is wrong at the moment.</summary>
     public Func<TimeSpan> GetWallClockOffset { get; init; } = () => TimeSpan.Zero;

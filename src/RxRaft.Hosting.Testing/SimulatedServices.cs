@@ -10,7 +10,7 @@ public static class SimulatedServices
     /// <summary>Returns these options with a .NET host around every node. Its services start, pause, stop and die with the node.</summary>
     /// <param name="options">
     /// The options of the cluster. Its nodes begin blank, as in a first deployment. Unless you have changed the settings, they become those
-    /// of a real node, <see cref="ProtocolSettings.Default"/>. The <see cref="RaftOptions"/> of the registration override them.
+    /// of a real node, <see cref="ProtocolOptions.Default"/>. The <see cref="RaftOptions"/> of the registration override them.
     /// </param>
     /// <param name="register">
     /// Adds the services of a node, as in production. It must call <c>AddRaft</c>. Called
@@ -35,7 +35,7 @@ public static class SimulatedServices
         return options with
         {
             Origin      = ClusterOrigin.Blank,
-            Settings    = ReferenceEquals(options.Settings, ProtocolSettings.Paper) ? ProtocolSettings.Default : options.Settings,
+            Protocol    = ReferenceEquals(options.Protocol, ProtocolOptions.Paper) ? ProtocolOptions.Default : options.Protocol,
             CreateHosts = cluster => new SimulatedHosts(cluster, register, failOnExceptions),
         };
     }

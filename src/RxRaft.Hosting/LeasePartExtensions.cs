@@ -1,11 +1,14 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Threading;
 using System.Threading.Tasks;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
+using RxRaft;
+using RxRaft.Hosting;
 
-namespace RxRaft.Hosting;
+namespace Microsoft.Extensions.DependencyInjection;
 
 /// <summary>Adds parts with leases, such as the locks and the workers.</summary>
+[Experimental("RXRAFT002")]
 public static class LeasePartExtensions
 {
     /// <summary>Leaves room for later tokens in 63 bits.</summary>
@@ -47,7 +50,7 @@ public static class LeasePartExtensions
             .AddSingleton(CreateMonitor)
             .AddKeyedSingleton(part.Name, (provider, _) => CreateLocalKeeper(provider))
             .AddOptions<RaftOptions>().Validate(
-                node => node.Settings is not { MinTerm: > MaxMinTerm },
+                node => node.Protocol is not { MinTerm: > MaxMinTerm },
                 TextFormat.Invariant($"MinTerm is too high for the {part.Name}: set it to a thousandth of the first fencing token, ")
                 + TextFormat.Invariant($"at most {MaxMinTerm}"));
 
@@ -63,7 +66,7 @@ public static class LeasePartExtensions
         {
             var (process, host) = (provider.GetRequiredService<RaftProcess>(), provider.GetRequiredService<RaftHost>());
             var monitor = provider.GetRequiredService<LeaseMonitor<TState, TCommand, TResult>>();
-            var nodeBound = provider.GetRequiredService<IOptions<RaftOptions>>().Value.Settings.ClockDriftBound;
+            var nodeBound = provider.GetRequiredService<IOptions<RaftOptions>>().Value.Protocol.ClockDriftBound;
             var connection = LeaseConnection.Create(monitor.RenewAtLeaderAsync, ProposeAsync, machine, process.LeaseScheduler);
             return CreateKeeper(connection, process, options with { ClockDriftBound = Math.Max(options.ClockDriftBound, nodeBound) });
 

@@ -1,10 +1,11 @@
 using System.Linq;
 using System.Reactive.Linq;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
+using RxRaft;
+using RxRaft.Hosting;
 
-namespace RxRaft.Hosting;
+namespace Microsoft.Extensions.DependencyInjection;
 
 /// <summary>Adds further state machines to a cluster, in the same way at its nodes and at its clients.</summary>
 public static class RaftPartExtensions

@@ -1,11 +1,12 @@
 using System.Linq;
 using Microsoft.Extensions.Configuration;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using RxRaft;
+using RxRaft.Hosting;
 
-namespace RxRaft.Hosting;
+namespace Microsoft.Extensions.DependencyInjection;
 
 /// <summary>Adds replicated settings to a node or a client.</summary>
 public static class RaftSettingsExtensions

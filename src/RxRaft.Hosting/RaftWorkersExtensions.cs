@@ -1,12 +1,13 @@
 using System.Diagnostics.Metrics;
 using System.Threading;
 using System.Threading.Tasks;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using RxRaft;
+using RxRaft.Hosting;
 
-namespace RxRaft.Hosting;
+namespace Microsoft.Extensions.DependencyInjection;
 
 /// <summary>Adds groups of workers to a cluster.</summary>
 public static class RaftWorkersExtensions

@@ -14,7 +14,7 @@ namespace RxRaft.Orleans;
 /// Orleans activates the grain again with the stored state.
 /// </remarks>
 internal sealed class RaftGrainStorage(
-    string name, TableClient tables, IOptions<ClusterOptions> cluster, IOptions<RxRaftClusteringOptions> options,
+    string name, TableClient tables, IOptions<ClusterOptions> cluster, IOptions<RaftClusteringOptions> options,
     IGrainStorageSerializer serializer, IActivatorProvider activators, OrleansMetrics metrics) : IGrainStorage
 {
     public async Task ReadStateAsync<T>(string stateName, GrainId grainId, IGrainState<T> grainState, CancellationToken cancellationToken)

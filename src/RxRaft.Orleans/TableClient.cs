@@ -8,7 +8,7 @@ namespace RxRaft.Orleans;
 /// <summary>Sends the requests of all providers. Each returns current data or throws, within the request timeout. Thread-safe.</summary>
 /// <param name="guard">Null in a client, which has no grains and may follow a new cluster.</param>
 internal sealed class TableClient(
-    IRaftClient<OrleansState, OrleansCommand, Answer<bool>> client, IOptions<RxRaftClusteringOptions> options, OrleansMetrics metrics,
+    IRaftClient<OrleansState, OrleansCommand, Answer<bool>> client, IOptions<RaftClusteringOptions> options, OrleansMetrics metrics,
     ILogger<TableClient> logger, SiloGuard? guard = null)
 {
     private static readonly TimeSpan StartPause = TimeSpan.FromMilliseconds(250), StartLogPeriod = TimeSpan.FromSeconds(5);
@@ -29,7 +29,7 @@ internal sealed class TableClient(
     /// <param name="subject">What the process waits for.</param>
     /// <param name="attempt">Returns null on success, and otherwise the cause.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    /// <exception cref="TimeoutException"><see cref="RxRaftClusteringOptions.StartTimeout"/> has passed.</exception>
+    /// <exception cref="TimeoutException"><see cref="RaftClusteringOptions.StartTimeout"/> has passed.</exception>
     public async Task WaitAtStartAsync(string subject, Func<CancellationToken, Task<string?>> attempt, CancellationToken cancellationToken)
     {
         var (clock, nextLog, limit) = (Stopwatch.StartNew(), TimeSpan.Zero, options.Value.StartTimeout);

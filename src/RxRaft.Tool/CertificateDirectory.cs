@@ -5,7 +5,7 @@ using RxRaft.Transport;
 namespace RxRaft.Tool;
 
 /// <summary>A directory with an authority (ca.pem, ca.key) and the certificates that it has issued (node-1.pem, node-1.key).</summary>
-internal sealed class CertificateDirectory(string directory, ClusterId cluster)
+internal sealed class CertificateDirectory(string directory, ClusterName cluster)
 {
     /// <summary>The lifetime of a new authority.</summary>
     public const int AuthorityDays = 3650;

@@ -23,7 +23,7 @@ internal sealed class ClusterClient(HttpClient http, Uri[] urls, TimeSpan maxWai
         new(await Task.WhenAll(urls.Select(url => AskAsync(url, cancellationToken))));
 
     /// <summary>Requests a change, and returns the status after it.</summary>
-    public Task<RaftStatus> ChangeAsync(HttpMethod method, string path, object? body, CancellationToken cancellationToken) =>
+    public Task<ClusterStatus> ChangeAsync(HttpMethod method, string path, object? body, CancellationToken cancellationToken) =>
         SendToAnyAsync(method, path, body, ReadStatusAsync, cancellationToken);
 
     public Task<T> ReadAsync<T>(string path, CancellationToken cancellationToken) =>
@@ -108,9 +108,9 @@ internal sealed class ClusterClient(HttpClient http, Uri[] urls, TimeSpan maxWai
         }
     }
 
-    private static async Task<RaftStatus> ReadStatusAsync(HttpResponseMessage response, CancellationToken cancellationToken)
+    private static async Task<ClusterStatus> ReadStatusAsync(HttpResponseMessage response, CancellationToken cancellationToken)
     {
-        using (response) return await ReadJsonAsync<RaftStatus>(response, cancellationToken);
+        using (response) return await ReadJsonAsync<ClusterStatus>(response, cancellationToken);
     }
 
     private static async Task<T> ReadJsonAsync<T>(HttpResponseMessage response, CancellationToken cancellationToken) =>

@@ -4,17 +4,17 @@ using System.Text.Json.Nodes;
 namespace RxRaft.Tool;
 
 /// <summary>What one address has answered to the request for the status. It has either a status or a failure.</summary>
-internal sealed record NodeAnswer(Uri Url, RaftStatus? Status, ToolException? Failure = null);
+internal sealed record NodeAnswer(Uri Url, ClusterStatus? Status, ToolException? Failure = null);
 
 /// <summary>The answers of all addresses. One node cannot show that it is behind, or that another cluster has its name.</summary>
 /// <param name="all">In the order of the addresses.</param>
 internal sealed class NodeAnswers(IReadOnlyList<NodeAnswer> all)
 {
-    private readonly RaftStatus[] statuses = [.. all.Select(answer => answer.Status).OfType<RaftStatus>()];
+    private readonly ClusterStatus[] statuses = [.. all.Select(answer => answer.Status).OfType<ClusterStatus>()];
 
     /// <summary>The view of a cluster that serves, with the latest leader. Without a leader, that with the latest log.</summary>
     /// <exception cref="ToolException">No node has answered.</exception>
-    public RaftStatus Best => statuses.MaxBy(Rank) ?? throw CreateFailure();
+    public ClusterStatus Best => statuses.MaxBy(Rank) ?? throw CreateFailure();
 
     /// <summary>Whether the nodes have the logs of different clusters. A blank node belongs to none.</summary>
     public bool AreOfSeveralClusters => statuses.Where(HasLog).DistinctBy(status => status.Node.ClusterIdentity).Count() > 1;
@@ -61,14 +61,14 @@ internal sealed class NodeAnswers(IReadOnlyList<NodeAnswer> all)
     }
 
     /// <remarks>The members show nothing: a blank node reports those of the cluster that its peers belong to.</remarks>
-    private static bool HasLog(RaftStatus status) => status.Node.LastIndex > 0;
+    private static bool HasLog(ClusterStatus status) => status.Node.LastIndex > 0;
 
     /// <remarks>Only voters have the alarm.</remarks>
-    private static bool IsUnconfirmed(RaftStatus status) => status.Members.Select(member => member.Node).Append(status.Node)
+    private static bool IsUnconfirmed(ClusterStatus status) => status.Members.Select(member => member.Node).Append(status.Node)
         .Any(node => node?.Alarms.Contains(nameof(AlarmKind.RestoreUnconfirmed)) == true);
 
     /// <remarks>Of equal views the first counts, so that the same address answers each time while there is a leader.</remarks>
-    private static (bool, bool, bool, bool, ulong, ulong) Rank(RaftStatus status)
+    private static (bool, bool, bool, bool, ulong, ulong) Rank(ClusterStatus status)
     {
         var (term, index) = status.Leader is null ? (status.Node.LastTerm, status.Node.LastIndex) : (status.Term, 0);
         return (HasLog(status), status.Members.Count > 0, !IsUnconfirmed(status), status.Leader is not null, term, index);

@@ -10,7 +10,7 @@ internal static class StatusText
     /// <summary>The entries that a member may lack without being reported. A healthy one lacks some under load.</summary>
     private const int MaxLag = 10_000;
 
-    public static IEnumerable<string> Format(RaftStatus status) =>
+    public static IEnumerable<string> Format(ClusterStatus status) =>
     [
         $"Cluster {status.Cluster}: {DescribeLeader(status)}{DescribeMainLevel(status)} (asked S{status.Node.Id})",
         .. FormatTable(
@@ -28,27 +28,27 @@ internal static class StatusText
         .. DescribeLostQuorum(status),
     ];
 
-    public static IEnumerable<string> FormatMembers(RaftStatus status) => FormatTable(
+    public static IEnumerable<string> FormatMembers(ClusterStatus status) => FormatTable(
     [
         ["NODE", "ADDRESS", "KIND", "LAG", "CONTACT"],
         .. status.Members.Select(member => FormatMember(member, member.IsVoter ? "voter" : "learner")),
     ]);
 
-    public static string DescribeLeader(RaftStatus status) =>
+    public static string DescribeLeader(ClusterStatus status) =>
         status.Leader is { } leader ? $"S{leader} leads in term {status.Term}" : $"no leader in term {status.Term}";
 
     /// <summary>Returns a line for each node that needs attention.</summary>
-    public static IEnumerable<string> FindProblems(RaftStatus status) => status.Members
+    public static IEnumerable<string> FindProblems(ClusterStatus status) => status.Members
         .Select(member => (member.Id, Problem: FindProblem(member, status.Node.Id)))
         .Append((status.Node.Id, status.Node.Problem))
         .Where(node => node.Problem is not null).Distinct().Select(node => $"S{node.Id}: {node.Problem}");
 
-    private static string? FindProblem(RaftMemberStatus member, ulong asked) =>
+    private static string? FindProblem(MemberStatus member, ulong asked) =>
         member.IsSlow ? "runs, but is too slow to report its status: check its processors, memory and network"
         : member.Node is null ? $"does not answer S{asked}"
         : member.Node.Problem ?? (member.Lag > MaxLag ? $"is {member.Lag} entries behind" : null);
 
-    private static IEnumerable<string> DescribeParts(RaftStatus status) =>
+    private static IEnumerable<string> DescribeParts(ClusterStatus status) =>
         from member in status.Members
         from part in member.Node?.Parts ?? []
         group (member.Id, Part: part) by part.Name into nodes
@@ -64,15 +64,15 @@ internal static class StatusText
 
     private static string[] ToSentence(string? text) => text is null ? [] : [text + "."];
 
-    private static string DescribeMainLevel(RaftStatus status) =>
+    private static string DescribeMainLevel(ClusterStatus status) =>
         status.FeatureLevel > 0 ? $", feature level {status.FeatureLevel}"
         : status.Node.MaxFeatureLevel > 0 ? ", main state machine not used yet"
         : "";
 
     /// <summary>Returns nothing if all voters that answer have the same priority.</summary>
-    private static string[] DescribePriorities(RaftStatus status)
+    private static string[] DescribePriorities(ClusterStatus status)
     {
-        var voters = status.Members.Where(member => member.IsVoter).Select(member => member.Node).OfType<RaftNodeStatus>().ToList();
+        var voters = status.Members.Where(member => member.IsVoter).Select(member => member.Node).OfType<NodeReport>().ToList();
         if (voters.DistinctBy(voter => voter.LeaderPriority).Count() < 2) return [];
 
         var preferred = voters.MaxBy(voter => voter.LeaderPriority)!;
@@ -84,11 +84,11 @@ internal static class StatusText
         ];
     }
 
-    private static IEnumerable<string> DescribeOldSnapshots(RaftStatus status) => status.Members
+    private static IEnumerable<string> DescribeOldSnapshots(ClusterStatus status) => status.Members
         .Where(member => member.Node?.SnapshotFeatureLevel < status.FeatureLevel)
         .Select(member => $"S{member.Id} has no snapshot at feature level {status.FeatureLevel} yet: do not raise MinFeatureLevel.");
 
-    private static IEnumerable<string> FormatClients(IReadOnlyList<RaftClientStatus> clients) => clients.Count == 0 ? [] : FormatTable(
+    private static IEnumerable<string> FormatClients(IReadOnlyList<ClientStatus> clients) => clients.Count == 0 ? [] : FormatTable(
     [
         ["CLIENT", "VERSION", "RXRAFT", "LEVELS", "COUNT", "PROBLEM"],
         .. clients.Select(string[] (client) =>
@@ -99,7 +99,7 @@ internal static class StatusText
         ]),
     ]);
 
-    private static string[] DescribeLostQuorum(RaftStatus status)
+    private static string[] DescribeLostQuorum(ClusterStatus status)
     {
         var voters = status.Members.Where(member => member.IsVoter).ToList();
         var working = voters.Count(voter => voter.IsSlow || voter.Node is { CanVote: true });
@@ -110,19 +110,19 @@ internal static class StatusText
         ];
     }
 
-    private static string GetRole(RaftMemberStatus member) =>
+    private static string GetRole(MemberStatus member) =>
         member.IsSlow ? "slow"
         : member.Node is null ? "unreachable"
         : !member.IsVoter ? "learner"
         : member.Node.CanVote ? member.Node.Role : "not-voting";
 
-    private static string[] FormatMember(RaftMemberStatus member, string role) =>
+    private static string[] FormatMember(MemberStatus member, string role) =>
     [
         $"S{member.Id}", member.Address ?? Missing, role, member.Lag is { } lag ? $"{lag}" : Missing,
         member.LastContactSeconds is { } seconds ? FormatSeconds(seconds) : Missing,
     ];
 
-    private static string[] FormatNode(RaftNodeStatus? node) => node is null ? [.. Enumerable.Repeat(Missing, 6)] :
+    private static string[] FormatNode(NodeReport? node) => node is null ? [.. Enumerable.Repeat(Missing, 6)] :
     [
         $"{node.AppliedIndex}", FormatBytes(node.LogBytes), FormatBytes(node.SnapshotBytes), FormatSeconds(node.DiskLatencySeconds),
         node.ApplicationVersion.Split('+')[0], node.Version.Split('+')[0],

@@ -11,10 +11,10 @@ public static class CommandStreamExtensions
     /// <summary>
     /// Proposes commands without waiting for each result. They are applied in the order given, each once, through retries, overload,
     /// changes of the leader and outages. Commands of other callers may be applied between them. To continue after a failure, a
-    /// cancellation or a restart, use <c>ProposeStream</c> instead.
+    /// cancellation or a restart, use <c>ProposeResumable</c> instead.
     /// </summary>
-    /// <param name="commands">The commands, in their order. Each subscription to the results subscribes to them, and proposes them.</param>
     /// <param name="client">Proposes them. Results arrive where code after <c>await ProposeAsync</c> runs, or within <c>OnNext</c>.</param>
+    /// <param name="commands">The commands, in their order. Each subscription to the results subscribes to them, and proposes them.</param>
     /// <param name="bufferSize">The number of commands that may wait to be sent, above 0.</param>
     /// <returns>
     /// One result for each command, in the same order, one at a time. After the last one it ends as <paramref name="commands"/> ended.
@@ -39,43 +39,18 @@ public static class CommandStreamExtensions
     /// expires while the stream is idle, the stream continues in a new one, unless the cluster was restored.
     /// </para>
     /// </remarks>
-    public static IObservable<TResult> ProposeTo<TState, TCommand, TResult>(
-        this IObservable<TCommand> commands, IRaftClient<TState, TCommand, TResult> client, int bufferSize = DefaultBufferSize)
+    public static IObservable<TResult> ProposeInOrder<TState, TCommand, TResult>(
+        this IRaftClient<TState, TCommand, TResult> client, IObservable<TCommand> commands, int bufferSize = DefaultBufferSize)
     {
         ArgumentNullException.ThrowIfNull(client);
         ArgumentNullException.ThrowIfNull(commands);
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(bufferSize);
         return Observable.Create<TResult>(observer =>
-            CreateSubscription(client, observer, bufferSize, nameof(ProposeTo)).Start(client.ProposeInOrder, commands));
+            CreateSubscription(client, observer, bufferSize, nameof(ProposeInOrder)).Start(client.ProposeInOrder, commands));
     }
 
     /// <summary>
-    /// Proposes commands without waiting for each result. They are applied in the order given, each once, through retries, overload,
-    /// changes of the leader and outages. Commands of other callers may be applied between them. To continue after a failure, a
-    /// cancellation or a restart, use <c>ProposeStream</c> instead.
-    /// </summary>
-    /// <param name="commands">The commands, in their order. Each enumeration of the results enumerates them, and proposes them.</param>
-    /// <param name="client">Any node, or a remote client.</param>
-    /// <returns>
-    /// One result for each command, in the same order. After the last one it ends as <paramref name="commands"/> ended. It throws a
-    /// <see cref="CommandStreamException"/> in the same cases as the overload for observables, and an
-    /// <see cref="OperationCanceledException"/> if it is cancelled.
-    /// </returns>
-    /// <exception cref="ArgumentNullException">An argument is null.</exception>
-    /// <remarks>
-    /// No matter how the stream ends, the applied commands are its first ones, without a gap. It reads at most 2,048 commands (1,024 at a
-    /// remote client) or 4 MiB ahead of the results, and only while the next result is awaited. A source that blocks its thread delays the
-    /// results.
-    /// </remarks>
-    public static IAsyncEnumerable<TResult> ProposeTo<TState, TCommand, TResult>(
-        this IAsyncEnumerable<TCommand> commands, IRaftClient<TState, TCommand, TResult> client)
-    {
-        ArgumentNullException.ThrowIfNull(client);
-        return client.ProposeInOrder(commands);
-    }
-
-    /// <summary>
-    /// Proposes the remaining commands of a named stream in their order, as <c>ProposeTo</c> does. Each command of the stream is applied
+    /// Proposes the remaining commands of a named stream in their order, as <c>ProposeInOrder</c> does. Each command of the stream is applied
     /// once, even if the stream runs again after a failure or in another process.
     /// </summary>
     /// <param name="client">Any node, or a remote client.</param>
@@ -87,7 +62,7 @@ public static class CommandStreamExtensions
     /// <param name="bufferSize">The number of commands that may wait to be sent, above 0.</param>
     /// <returns>
     /// One result for each command of this run. Each subscription is a new run, so <c>Retry</c> is safe. Results that an earlier run has
-    /// not delivered are not repeated. It fails as <c>ProposeTo</c> does, and also if a later run has taken over, or the name is new and
+    /// not delivered are not repeated. It fails as <c>ProposeInOrder</c> does, and also if a later run has taken over, or the name is new and
     /// <see cref="Limits.MaxNamedStreams"/> are in use.
     /// </returns>
     /// <exception cref="ArgumentException">An argument is null, the name is invalid, or the buffer size is not above 0.</exception>
@@ -96,7 +71,7 @@ public static class CommandStreamExtensions
     /// A command for which the state machine throws is not counted: the next run begins with it. The count is part of snapshots and
     /// backups, and is kept until <c>ForgetStreamAsync</c>.
     /// </remarks>
-    public static IObservable<TResult> ProposeStream<TState, TCommand, TResult>(
+    public static IObservable<TResult> ProposeResumable<TState, TCommand, TResult>(
         this IRaftClient<TState, TCommand, TResult> client, string name, Func<long, IObservable<TCommand>> getRemaining,
         int bufferSize = DefaultBufferSize)
     {
@@ -104,8 +79,8 @@ public static class CommandStreamExtensions
         CommandStreams<TCommand, TResult>.CheckName(name);
         ArgumentNullException.ThrowIfNull(getRemaining);
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(bufferSize);
-        return Observable.Create<TResult>(observer => CreateSubscription(client, observer, bufferSize, nameof(ProposeStream)).Resume(
-            getBuffer => client.ProposeStream(name, getBuffer),
+        return Observable.Create<TResult>(observer => CreateSubscription(client, observer, bufferSize, nameof(ProposeResumable)).Resume(
+            getBuffer => client.ProposeResumable(name, getBuffer),
             count => getRemaining(count) ?? throw CommandStreams<TCommand, TResult>.CreateNullSource(name)));
     }
 

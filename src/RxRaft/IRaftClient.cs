@@ -34,14 +34,14 @@ public interface IRaftClient<TState, TCommand, TResult>
     /// <exception cref="ObjectDisposedException">The node or client has stopped. The command may have been applied.</exception>
     /// <remarks>
     /// §6.3. If one call has returned a result before another begins, then its command is applied first. Calls that overlap are
-    /// applied in any order, even if one thread makes them. For commands in a given order, use <c>commands.ProposeTo(client)</c>.
+    /// applied in any order, even if one thread makes them. For commands in a given order, use <c>client.ProposeInOrder(commands)</c>.
     /// </remarks>
     Task<TResult> ProposeAsync(TCommand command, CancellationToken cancellationToken = default);
 
     /// <summary>Proposes a command that is applied once, even if another call or another process repeats it with the same key.</summary>
     /// <param name="command">The command for the state machine. It is ignored if the key is known.</param>
     /// <param name="idempotencyKey">
-    /// Not empty. Another call may repeat the request if it begins within half of <see cref="ProtocolSettings.IdempotencyKeyLifetime"/>
+    /// Not empty. Another call may repeat the request if it begins within half of <see cref="ProtocolOptions.IdempotencyKeyLifetime"/>
     /// after the first one. A call that takes so long that the cluster may have forgotten the key ends with an unknown outcome.
     /// </param>
     /// <param name="cancellationToken">Ends the wait and the retries. The command may have been applied, or still be applied later.</param>
@@ -49,11 +49,27 @@ public interface IRaftClient<TState, TCommand, TResult>
     /// <inheritdoc cref="ProposeAsync(TCommand, CancellationToken)" path="/*[not(self::param)]"/>
     Task<TResult> ProposeAsync(TCommand command, string idempotencyKey, CancellationToken cancellationToken = default);
 
-    /// <summary>Implements <c>commands.ProposeTo(client)</c>; <see cref="CommandStreamExtensions"/> has the rules.</summary>
+    /// <summary>
+    /// Proposes commands without waiting for each result. They are applied in the order given, each once, through retries, overload,
+    /// changes of the leader and outages. Commands of other callers may be applied between them. To continue after a failure, a
+    /// cancellation or a restart, use <c>ProposeResumable</c> instead.
+    /// </summary>
+    /// <param name="commands">The commands, in their order. Each enumeration of the results enumerates them, and proposes them.</param>
+    /// <returns>
+    /// One result for each command, in the same order. After the last one it ends as <paramref name="commands"/> ended. It throws a
+    /// <see cref="CommandStreamException"/> in the same cases as the overload for observables, and an
+    /// <see cref="OperationCanceledException"/> if it is cancelled.
+    /// </returns>
+    /// <exception cref="ArgumentNullException">An argument is null.</exception>
+    /// <remarks>
+    /// No matter how the stream ends, the applied commands are its first ones, without a gap. It reads at most 2,048 commands (1,024 at a
+    /// remote client) or 4 MiB ahead of the results, and only while the next result is awaited. A source that blocks its thread delays the
+    /// results.
+    /// </remarks>
     IAsyncEnumerable<TResult> ProposeInOrder(IAsyncEnumerable<TCommand> commands);
 
     /// <summary>
-    /// Proposes the remaining commands of a named stream in their order, as <c>ProposeTo</c> does. Each command of the stream is applied
+    /// Proposes the remaining commands of a named stream in their order, as <c>ProposeInOrder</c> does. Each command of the stream is applied
     /// once, even if the stream runs again after a failure or in another process.
     /// </summary>
     /// <param name="name">Identifies one sequence of commands in the whole cluster, such as a file. 1 to 256 bytes in UTF-8.</param>
@@ -66,7 +82,7 @@ public interface IRaftClient<TState, TCommand, TResult>
     /// an <see cref="OperationCanceledException"/> if it is cancelled.
     /// </returns>
     /// <exception cref="ArgumentException">An argument is null, or the name is invalid.</exception>
-    IAsyncEnumerable<TResult> ProposeStream(string name, Func<long, IAsyncEnumerable<TCommand>> getRemaining);
+    IAsyncEnumerable<TResult> ProposeResumable(string name, Func<long, IAsyncEnumerable<TCommand>> getRemaining);
 
     /// <summary>Removes the name and the count of a stream, and ends its current run. A later run with this name begins at 0.</summary>
     /// <param name="name">The name of a stream that will never run again. It may be unknown.</param>
@@ -125,7 +141,7 @@ public interface IRaftClient<TState, TCommand, TResult>
     /// A new subscription fails with <see cref="RejectionCause.TooManySubscribers"/> if all connected nodes, or this process, lack room.
     /// It also fails, with the reason, when the node in this process halts.
     /// </returns>
-    IObservable<FeedItem<TState, TCommand, TResult>> Changes(FeedPosition? after = null, bool allowReset = true);
+    IObservable<FeedItem<TState, TCommand, TResult>> ObserveChanges(FeedPosition? after = null, bool allowReset = true);
 
     /// <summary>Observes a part of the feed, which the node selects. Marks carry the position past the other commands.</summary>
     /// <param name="filter">A filter that the nodes offer.</param>
@@ -133,8 +149,8 @@ public interface IRaftClient<TState, TCommand, TResult>
     /// <param name="after">The position of the last item that the subscriber has processed. With null it begins with a reset.</param>
     /// <param name="allowReset">With false, the feed fails instead of any reset but that first one.</param>
     /// <exception cref="ArgumentException">The argument cannot be serialized.</exception>
-    /// <inheritdoc cref="Changes(FeedPosition?, bool)" path="/*[not(self::param)]"/>
-    IObservable<FeedItem<TState, TCommand, TResult>> Changes<TArgument>(
+    /// <inheritdoc cref="ObserveChanges(FeedPosition?, bool)" path="/*[not(self::param)]"/>
+    IObservable<FeedItem<TState, TCommand, TResult>> ObserveChanges<TArgument>(
         FeedFilter<TState, TCommand, TResult, TArgument> filter, TArgument argument, FeedPosition? after = null,
         bool allowReset = true);
 
@@ -142,7 +158,7 @@ public interface IRaftClient<TState, TCommand, TResult>
     /// <param name="after">The position of the last item that the subscriber has processed. With null it begins with a reset.</param>
     /// <param name="allowReset">With false, the feed fails instead of any reset but that first one.</param>
     /// <param name="cancellationToken">Ends the enumeration with an <see cref="OperationCanceledException"/>.</param>
-    /// <returns>Each enumeration is a subscription like one of <see cref="Changes(FeedPosition?, bool)"/>, and ends as that does.</returns>
+    /// <returns>Each enumeration is a subscription like one of <see cref="ObserveChanges(FeedPosition?, bool)"/>, and ends as that does.</returns>
     IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> ReadChangesAsync(
         FeedPosition? after = null, bool allowReset = true, CancellationToken cancellationToken = default);
 

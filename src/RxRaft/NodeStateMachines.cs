@@ -48,7 +48,7 @@ internal sealed class NodeStateMachines(NodeRuntime runtime) : IPartVisitor<Raft
         var replica = new Replica(runtime.Clients.Pending, [.. appliers]);
         var trials = new UpgradeTrials(threads.LeaderWork, threads.Timers, () => runtime.View.Now, runtime.Report);
         var worker = new StateMachineWorker(
-            replica, runtime.Options.Storage, runtime.Clients.Pending, threads.StateMachine, threads.Snapshots, runtime.Options.Settings,
+            replica, runtime.Options.Storage, runtime.Clients.Pending, threads.StateMachine, threads.Snapshots, runtime.Options.Protocol,
             Progress, trials)
         {
             ReplayCheck = appliers is [] ? null : runtime.CreateReplayCheck(replica, Progress),

@@ -24,7 +24,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
         var runtime = machines.Runtime;
         StateMachine = stateMachine;
         keyLimit = new(() => runtime.View.Now);
-        var proposing = runtime.Options.ChecksDeterminism ? new VerifiedCommands<TState, TCommand, TResult>(stateMachine) : stateMachine;
+        var proposing = runtime.Options.CheckDeterminism ? new VerifiedCommands<TState, TCommand, TResult>(stateMachine) : stateMachine;
         var channel = CreateChannel(runtime.Clients);
         client = new(channel);
         internalClient = new(CreateChannel(runtime.Clients.Internal));
@@ -33,7 +33,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
         Feed = new(stateMachine, runtime.View, runtime.Clients.Internal, runtime.Threads.Timers, runtime.Threads.Observers);
         runtime.Observers.EndWithNode(Feed.OnStopped);
         var sampled = AddChecks(stateMachine, runtime);
-        var settings = runtime.Options.Settings;
+        var settings = runtime.Options.Protocol;
         Applier = new(
             runtime.Options.Simulation.Decorator?.Decorate(Id, stateMachine) ?? sampled, runtime.Clients.Pending, states, machines.Progress,
             runtime.Threads.StateMachine, Feed, new(settings.Limits.IdempotencyLimit, keyLimit), part)
@@ -111,7 +111,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
     /// <para>
     /// Order: if one call has returned a result before another begins, at any node, then its command is applied first. Calls
     /// that overlap are applied in any order, even if one thread makes them: a retry lets later ones overtake. For commands in a given
-    /// order without a round trip for each, use <c>commands.ProposeTo(node)</c> of <see cref="CommandStreamExtensions"/>.
+    /// order without a round trip for each, use <see cref="ProposeInOrder"/>.
     /// </para>
     /// <para>
     /// Code after the <c>await</c> usually runs on a thread of the node. If it takes long, other threads take over the other work of that
@@ -125,7 +125,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
     /// <param name="command">The command for the state machine. It is ignored if the key is known.</param>
     /// <param name="idempotencyKey">
     /// The client's id of the request, such as a GUID; not empty. All clients share one set of keys, so add the user's name to a key from
-    /// outside. Another call may repeat the request if it begins within half of <see cref="ProtocolSettings.IdempotencyKeyLifetime"/> after
+    /// outside. Another call may repeat the request if it begins within half of <see cref="ProtocolOptions.IdempotencyKeyLifetime"/> after
     /// the first one. A call that takes so long that the cluster may have forgotten the key ends with an unknown outcome.
     /// </param>
     /// <param name="cancellationToken">Ends the wait and the retries. The command may have been applied, or still be applied later.</param>
@@ -236,7 +236,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
     /// they arrive at the instant of their step. An observer may block: it delays only other observers, and briefly, and skips nothing.
     /// If it falls behind by more than <see cref="Limits.MaxFeedCommands"/> or <see cref="Limits.MaxFeedBytes"/>, it gets a reset.
     /// </remarks>
-    public IObservable<FeedItem<TState, TCommand, TResult>> Changes(FeedPosition? after = null, bool allowReset = true) =>
+    public IObservable<FeedItem<TState, TCommand, TResult>> ObserveChanges(FeedPosition? after = null, bool allowReset = true) =>
         Runtime.Observers.Guard(LocalSubscription<TState, TCommand, TResult>.Observe(Feed, after, allowReset));
 
     /// <inheritdoc/>
@@ -246,10 +246,10 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
         LocalSubscription<TState, TCommand, TResult>.Enumerate(Feed, after, allowReset, cancellationToken);
 
     /// <inheritdoc/>
-    public IObservable<FeedItem<TState, TCommand, TResult>> Changes<TArgument>(
+    public IObservable<FeedItem<TState, TCommand, TResult>> ObserveChanges<TArgument>(
         FeedFilter<TState, TCommand, TResult, TArgument> filter, TArgument argument, FeedPosition? after = null,
         bool allowReset = true) =>
-        Runtime.Observers.Guard(Queries.Filter(filter, argument, Changes(after, allowReset)));
+        Runtime.Observers.Guard(Queries.Filter(filter, argument, ObserveChanges(after, allowReset)));
 
     /// <inheritdoc/>
     public IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> ReadChangesAsync<TArgument>(
@@ -258,14 +258,14 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
         Queries.Filter(filter, argument, ReadChangesAsync(after, allowReset, cancellationToken));
 
     /// <inheritdoc/>
-    public IAsyncEnumerable<TResult> ProposeStream(string name, Func<long, IAsyncEnumerable<TCommand>> getRemaining) =>
+    public IAsyncEnumerable<TResult> ProposeResumable(string name, Func<long, IAsyncEnumerable<TCommand>> getRemaining) =>
         streams.Resume(name, getRemaining);
 
     /// <inheritdoc/>
     public Task ForgetStreamAsync(string name, CancellationToken cancellationToken = default) => streams.Forget(name, cancellationToken);
 
-    IAsyncEnumerable<TResult> IRaftClient<TState, TCommand, TResult>.ProposeInOrder(IAsyncEnumerable<TCommand> commands) =>
-        streams.Propose(commands);
+    /// <inheritdoc/>
+    public IAsyncEnumerable<TResult> ProposeInOrder(IAsyncEnumerable<TCommand> commands) => streams.Propose(commands);
 
     void IStreamContext.ReportFailure(string stream, Exception failure) => Runtime.Observers.ReportFailure(stream, failure);
 
@@ -284,9 +284,9 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
     private static IStateMachine<TState, TCommand, TResult> AddChecks(IStateMachine<TState, TCommand, TResult> machine, NodeRuntime runtime)
     {
         var options = runtime.Options;
-        if (options.Simulation.IsSimulated || !(options.ChecksDeterminism || machine.AllowsMutableTypes)) return machine;
+        if (options.Simulation.IsSimulated || !(options.CheckDeterminism || machine.AllowsMutableTypes)) return machine;
 
-        var depth = options.ChecksDeterminism ? CheckDepth.SmallStates : CheckDepth.ChangesInPlace;
+        var depth = options.CheckDeterminism ? CheckDepth.SmallStates : CheckDepth.ChangesInPlace;
         return new SampledStateMachine<TState, TCommand, TResult>(machine, depth, () => runtime.View.Now);
     }
 

@@ -117,10 +117,10 @@ public class RaftNode : IAsyncDisposable
 
     /// <summary>The term in which this node holds the leader lease, or none: the current value and every change.</summary>
     /// <remarks>
-    /// §6.4.1. No two nodes hold the lease at the same time, as long as <see cref="ProtocolSettings.ClockDriftBound"/> holds. A term is
+    /// §6.4.1. No two nodes hold the lease at the same time, as long as <see cref="ProtocolOptions.ClockDriftBound"/> holds. A term is
     /// checked again just before an observer gets it. A loss is never skipped, and waits neither for the thread pool nor for another
     /// observer. But the node does not wait for the observer either, so it may learn of the loss when another node already leads: use
-    /// <see cref="WhileLeader"/> for work that only one node may do. A node with <see cref="ProtocolSettings.LeaderPriority"/> 0 never
+    /// <see cref="WhileLeader"/> for work that only one node may do. A node with <see cref="ProtocolOptions.LeaderPriority"/> 0 never
     /// holds the lease.
     /// </remarks>
     public IObservable<Option<Term>> Lease => Runtime.Observers.ObserveLease(
@@ -180,7 +180,7 @@ public class RaftNode : IAsyncDisposable
         Runtime.Operators.Submit(request => new Input.TrustStorage(request), cancellationToken);
 
     /// <summary>
-    /// Activates the feature levels and parts that <see cref="ProtocolSettings.FeatureLevelLimit"/> holds back. <b>The previous release
+    /// Activates the feature levels and parts that <see cref="ProtocolOptions.FeatureLevelLimit"/> holds back. <b>The previous release
     /// cannot run after that.</b> Call it at the leader.
     /// </summary>
     /// <returns>
@@ -246,7 +246,7 @@ public class RaftNode : IAsyncDisposable
     /// <exception cref="OperationCanceledException">The wait was cancelled; the transfer may still happen.</exception>
     /// <exception cref="ObjectDisposedException">The node had stopped before the call.</exception>
     /// <remarks>
-    /// §3.10. The target stays the leader although other voters have a higher <see cref="ProtocolSettings.LeaderPriority"/>, unless the
+    /// §3.10. The target stays the leader although other voters have a higher <see cref="ProtocolOptions.LeaderPriority"/>, unless the
     /// call follows <see cref="BeginShutdownAsync"/>. A host's node first waits for the running handlers of its outboxes, for at most
     /// the option <c>LeadershipTransferTimeout</c>.
     /// </remarks>
@@ -265,8 +265,8 @@ public class RaftNode : IAsyncDisposable
     /// <param name="work">
     /// Gets the term and a token. The term is a fencing token: a store that remembers the highest one it has seen, and rejects lower ones,
     /// is safe even from work that ignores its cancellation. The token is cancelled before the work starts on another node, as long as
-    /// <see cref="ProtocolSettings.ClockDriftBound"/> holds, and when this node stops. Terms need 64 bits; for terms after a loss of all
-    /// data, see <see cref="ProtocolSettings.MinTerm"/>.
+    /// <see cref="ProtocolOptions.ClockDriftBound"/> holds, and when this node stops. Terms need 64 bits; for terms after a loss of all
+    /// data, see <see cref="ProtocolOptions.MinTerm"/>.
     /// </param>
     /// <param name="cancellationToken">Cancels the current run and prevents further ones.</param>
     /// <returns>
@@ -291,7 +291,7 @@ public class RaftNode : IAsyncDisposable
     /// <summary>Subscribes to work while this node holds its <see cref="Lease"/>, and forwards its values. One run at a time.</summary>
     /// <typeparam name="T">The values of the work.</typeparam>
     /// <param name="work">
-    /// Gets the term, which is a fencing token (see <see cref="ProtocolSettings.MinTerm"/>), and returns the work. Called outside the node,
+    /// Gets the term, which is a fencing token (see <see cref="ProtocolOptions.MinTerm"/>), and returns the work. Called outside the node,
     /// for each lease and after each failure.
     /// </param>
     /// <returns>
@@ -318,7 +318,7 @@ public class RaftNode : IAsyncDisposable
     /// commands or writes a snapshot. The transport and storage can then be used again: the node can restart on its storage.
     /// </summary>
     /// <remarks>
-    /// Outside virtual time, the node gets up to 1 s to store a last digest for <see cref="ProtocolSettings.ChecksReplay"/>.
+    /// Outside virtual time, the node gets up to 1 s to store a last digest for <see cref="ProtocolOptions.CheckReplay"/>.
     /// The observer of <see cref="WhileLeader"/> is part of the leader's work. This method does not wait for other observers, for work that
     /// disposes its own node, for callers' code after an <c>await</c>, or for a step on a scheduler that was given in the options.
     /// Observers of the node's steps must not block until this completes: that is a deadlock. If RxRaft.Hosting started the node, this

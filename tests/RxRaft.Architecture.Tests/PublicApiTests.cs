@@ -47,7 +47,7 @@ public sealed class PublicApiTests
         where exposed.Assembly == typeof(Option<>).Assembly && exposed.Name != typeof(Option<>).Name
         select $"{type}.{member.Name} exposes {exposed.Name}: use a type of .NET");
 
-    /// <summary>These projects prove that ordinary use needs nothing experimental, because the compiler would report it.</summary>
+    /// <summary>These projects prove that ordinary use needs nothing of the protocol, because the compiler would report it.</summary>
     [Theory]
     [InlineData("src/RxRaft.DistributedLock")]
     [InlineData("src/RxRaft.Orleans")]
@@ -80,7 +80,7 @@ public sealed class PublicApiTests
 
     /// <summary>A nested type or a member cannot be used without the type around it.</summary>
     private static bool IsExperimental(MemberInfo member) =>
-        member.GetCustomAttribute<ExperimentalAttribute>()?.DiagnosticId == DiagnosticId
+        member.IsDefined(typeof(ExperimentalAttribute))
         || (member.DeclaringType is { } outer && IsExperimental(outer));
 
     private static IEnumerable<MemberInfo> GetVisibleMembers(Type type) => type

@@ -28,7 +28,7 @@ internal sealed class RaftDeployment : Deployment
         for (var i = 0; i < count; i++)
         {
             await ConnectAsync();
-            await clients[^1].Changes().Publish().AutoConnect().FirstAsync();       // the subscription ends with its client
+            await clients[^1].ObserveChanges().Publish().AutoConnect().FirstAsync();       // the subscription ends with its client
         }
     }
 

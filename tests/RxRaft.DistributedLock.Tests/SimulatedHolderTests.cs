@@ -21,7 +21,7 @@ public sealed class SimulatedHolderTests
 
         cluster.Isolate(holder);
 
-        Assert.True(cluster.RunUntil(_ => lost.IsCancellationRequested, Expiry));
+        cluster.RunUntil(_ => lost.IsCancellationRequested, Expiry);
         Assert.False(next.IsCompleted);
         Assert.True(cluster.Await(next, 2 * Expiry).FencingToken > first.FencingToken);
     }

@@ -21,7 +21,7 @@ public sealed class CommandStreamExample
         // example
         try
         {
-            await deposits.ProposeTo(node).ForEachAsync(balance => Console.WriteLine(balance));     // one result each, in order
+            await node.ProposeInOrder(deposits).ForEachAsync(balance => Console.WriteLine(balance));     // one result each, in order
         }
         catch (CommandStreamException failure)
         {

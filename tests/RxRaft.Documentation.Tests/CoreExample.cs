@@ -11,7 +11,7 @@ public sealed class CoreExample
     {
         // example
         var members = ClusterConfiguration.Of(1);                               // alone, a blank node founds its cluster at once
-        var boot = Raft.Boot(new NodeId(1), members, ProtocolSettings.Default, PersistentState.Empty, startId: 42);
+        var boot = Raft.Boot(new NodeId(1), members, ProtocolOptions.Default, PersistentState.Empty, startId: 42);
         var next = Raft.Step(boot.State, new Input.Tick { At = boot.State.NextDeadline });
 
         Console.WriteLine(string.Join(Environment.NewLine, next.Reasons));      // why the node did what it did

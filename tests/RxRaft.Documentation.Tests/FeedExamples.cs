@@ -35,7 +35,7 @@ public sealed class FeedExamples
         var node = host.Services.GetRequiredService<RaftNode<ImmutableDictionary<string, long>, Deposit, long>>();
 
         // example
-        using var subscription = node.Changes().Subscribe(change => Console.WriteLine(change switch
+        using var subscription = node.ObserveChanges().Subscribe(change => Console.WriteLine(change switch
         {
             Change.Reset reset => $"{reset.State.Count} accounts",
             Change.Applied applied => $"{applied.Command.Account} now has {applied.Result}",
@@ -44,12 +44,12 @@ public sealed class FeedExamples
         // end
 
         // example
-        using var ada = client.Changes(account, "ada").Subscribe(Console.WriteLine);
+        using var ada = client.ObserveChanges(account, "ada").Subscribe(Console.WriteLine);
         // end
 
         await client.ProposeAsync(new("ada", 100));
         await client.ProposeAsync(new("bob", 5));
-        Assert.Equal([new("ada", 100)], Assert.IsType<Change.Reset>(await client.Changes(account, "ada").FirstAsync()).State);
+        Assert.Equal([new("ada", 100)], Assert.IsType<Change.Reset>(await client.ObserveChanges(account, "ada").FirstAsync()).State);
     }
 
     [Fact]
@@ -101,7 +101,7 @@ public sealed class FeedExamples
         await client.ProposeAsync(new("ada", 100));
 
         using var clients = new BehaviorSubject<BankClient>(client);
-        using var balances = ToChangeSets(clients.Select(current => current.Changes()).Switch()).AsObservableCache();
+        using var balances = ToChangeSets(clients.Select(current => current.ObserveChanges()).Switch()).AsObservableCache();
         await balances.Connect().FirstAsync().ToTask().WaitAsync(MaxWait);
         var next = balances.Connect().Skip(1).FirstAsync().ToTask();
         await host.StopAsync();
@@ -133,7 +133,7 @@ public sealed class FeedExamples
     {
         await using var client = Connect();
         using var host = await StartAsync();
-        var balances = ToChangeSets(client.Changes());
+        var balances = ToChangeSets(client.ObserveChanges());
         var unsubscribed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var faulty = balances.Finally(unsubscribed.SetResult).Subscribe(_ => throw new InvalidOperationException("a bug in a view"));
         var healthy = balances.WatchValue("bob").FirstAsync().ToTask();

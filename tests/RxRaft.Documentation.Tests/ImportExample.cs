@@ -17,7 +17,7 @@ public sealed class Importer(
     private async Task ImportAsync(OwnedPartition partition, CancellationToken stop)
     {
         var name = $"deliveries-{partition.Number}.csv";
-        var results = warehouse.ProposeStream(name, applied => files.ReadAsync(name, skip: applied));
+        var results = warehouse.ProposeResumable(name, applied => files.ReadAsync(name, skip: applied));
         await foreach (var result in results.WithCancellation(stop))
             if (!result.IsAccepted) Console.WriteLine($"{name} has an invalid line");
     }

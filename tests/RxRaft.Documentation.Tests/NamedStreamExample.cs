@@ -19,7 +19,7 @@ public sealed class NamedStreamExample
         var deposits = Observable.Range(1, 3).Select(amount => new Deposit("ada", amount));
 
         // example
-        var import = node.ProposeStream("deposits-2030-01.csv", applied => deposits.Skip((int)applied));
+        var import = node.ProposeResumable("deposits-2030-01.csv", applied => deposits.Skip((int)applied));
         await import.Retry(3).ForEachAsync(balance => Console.WriteLine(balance));
         // end
 

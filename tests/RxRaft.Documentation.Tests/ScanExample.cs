@@ -13,7 +13,7 @@ public sealed class ScanExample
     public void Scan_over_inputs_elects_the_only_voter()
     {
         var (messages, ticks, requests, results) = (new Subject<Input>(), new Subject<Input>(), new Subject<Input>(), new Subject<Input>());
-        var boot = Raft.Boot(new NodeId(1), ClusterConfiguration.Of(1), ProtocolSettings.Default, PersistentState.Empty, startId: 42);
+        var boot = Raft.Boot(new NodeId(1), ClusterConfiguration.Of(1), ProtocolOptions.Default, PersistentState.Empty, startId: 42);
         var (effects, scheduler) = (new List<Effect>(), new TestScheduler());
 
         // example

@@ -13,7 +13,7 @@ public sealed class SimulationExamples
         using var cluster = new SimulatedCluster(SimulatedClusterOptions.Create(nodes: 5, seed: 42), new TestScheduler());
         Transcript.Describe(cluster).Subscribe(Console.WriteLine);              // what each node did, and why
         cluster.Start();
-        Assert.True(cluster.RunUntil(view => view.Leader.IsSome, TimeSpan.FromSeconds(2)));
+        cluster.RunUntil(view => view.Leader.IsSome, TimeSpan.FromSeconds(2));
         var oldLeader = cluster.Leader.Single();
 
         cluster.Network.IsolateNode(oldLeader);
@@ -32,7 +32,7 @@ public sealed class SimulationExamples
         var options = SimulatedClusterOptions.Create(nodes: 3, seed: 7).WithStateMachine(new Bank());
         using var cluster = new SimulatedCluster(options, new TestScheduler());
         cluster.Start();
-        Assert.True(cluster.RunUntil(view => view.Leader.IsSome, TimeSpan.FromSeconds(2)));
+        cluster.RunUntil(view => view.Leader.IsSome, TimeSpan.FromSeconds(2));
         var leader   = cluster.Leader.Single();
         var follower = cluster.RunningNodes.First(node => node != leader);
 

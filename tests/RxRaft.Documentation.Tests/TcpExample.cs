@@ -11,7 +11,7 @@ public sealed class TcpExample
     public async Task Nodes_over_TCP_and_on_disk_agree_and_a_later_one_joins()
     {
         var root  = Directory.CreateTempSubdirectory("rxraft-example-");
-        var cluster = new ClusterId("bank");
+        var cluster = new ClusterName("bank");
         var four = FreeAddresses.Take(4).Index().ToDictionary(peer => new NodeId((ulong)peer.Index + 1), peer => (EndPoint)peer.Item);
         var three = four.Where(peer => peer.Key.Value <= 3).ToDictionary();
         var (founded, joined) = (new TaskCompletionSource(), new TaskCompletionSource());

@@ -8,7 +8,7 @@ namespace RxRaft.Hosting;
 /// <summary>The recipes for backups and lost disks, with real files and sockets.</summary>
 public sealed class DisasterRecoveryTests
 {
-    private static readonly ClusterId Cluster = new("test");
+    private static readonly ClusterName Cluster = new("test");
 
     [Theory]
     [InlineData("test", 10)]

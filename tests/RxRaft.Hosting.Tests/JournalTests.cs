@@ -61,7 +61,7 @@ public sealed class JournalTests : IDisposable
         var failure = await Assert.ThrowsAsync<IOException>(() => hosts.First.StartAsync());
 
         Assert.Contains($"No journal can be written in '{JournalDirectory}'", failure.Message, StringComparison.Ordinal);
-        using var storage = FileStorage.Open(DataDirectory, new ClusterId("test"), new NodeId(1));
+        using var storage = FileStorage.Open(DataDirectory, new ClusterName("test"), new NodeId(1));
     }
 
     [Fact]

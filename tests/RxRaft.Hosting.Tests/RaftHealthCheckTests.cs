@@ -149,14 +149,14 @@ public sealed class RaftHealthCheckTests
     public void Learner_is_degraded()
     {
         var members = new ClusterConfiguration.Simple(NodeSet.Of(new NodeId(2)), NodeSet.Of(new NodeId(1)));
-        var learner = FoundedCluster.Boot(new NodeId(1), members, ProtocolSettings.Paper).State;
+        var learner = FoundedCluster.Boot(new NodeId(1), members, ProtocolOptions.Paper).State;
 
         Assert.Equal("S1 is a learner, and counts in no quorum", RaftHealthCheck.FindProblem(learner, TimeSpan.Zero, new()));
     }
 
     /// <summary>Creates the state of S1 with an empty log and S2 as its leader.</summary>
     private static NodeState CreateFollower() =>
-        FoundedCluster.Boot(new NodeId(1), ClusterConfiguration.Of(1, 2), ProtocolSettings.Paper).State with
+        FoundedCluster.Boot(new NodeId(1), ClusterConfiguration.Of(1, 2), ProtocolOptions.Paper).State with
         {
             Role = new Role.Follower(new NodeId(2)),
         };

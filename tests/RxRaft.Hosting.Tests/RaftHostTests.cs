@@ -260,7 +260,7 @@ public sealed class RaftHostTests : IDisposable
 
         await Assert.ThrowsAsync<InvalidOperationException>(() => hosts.First.StartAsync());
 
-        using var storage = FileStorage.Open(dataDirectory, new ClusterId("test"), new NodeId(1));
+        using var storage = FileStorage.Open(dataDirectory, new ClusterName("test"), new NodeId(1));
         await using var transport = TcpTransport.Start(new(new("test"), new NodeId(1), IPEndPoint.Parse(options.Listen)));
     }
 

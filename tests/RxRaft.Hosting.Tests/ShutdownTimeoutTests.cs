@@ -76,7 +76,7 @@ public sealed class ShutdownTimeoutTests : IAsyncLifetime
     {
         try
         {
-            FileStorage.Open(dataDirectory, new ClusterId("test"), new NodeId(1)).Dispose();
+            FileStorage.Open(dataDirectory, new ClusterName("test"), new NodeId(1)).Dispose();
             return false;
         }
         catch (StorageUnusableException)

@@ -127,8 +127,8 @@ public sealed class ShutdownTransferTests
     {
         var state = CreateLeader((2, new FollowerProgress.Replicate(new Round(9), new LogIndex(5), new LogIndex(6))));
 
-        Assert.Equal([2], SelectTargets(state with { Now = MonotonicTime.Zero + ProtocolSettings.Paper.MinElectionTimeout * 0.9 }));
-        Assert.Empty(SelectTargets(state with { Now = MonotonicTime.Zero + ProtocolSettings.Paper.MinElectionTimeout }));
+        Assert.Equal([2], SelectTargets(state with { Now = MonotonicTime.Zero + ProtocolOptions.Paper.MinElectionTimeout * 0.9 }));
+        Assert.Empty(SelectTargets(state with { Now = MonotonicTime.Zero + ProtocolOptions.Paper.MinElectionTimeout }));
     }
 
     /// <summary>Creates the transfer of a leader whose targets are S2, S3 and S4, in this order.</summary>
@@ -156,7 +156,7 @@ public sealed class ShutdownTransferTests
     {
         var configuration = new ClusterConfiguration.Simple(
             NodeSet.From(new ulong[] { 1, 2, 3, 4, 5 }.Select(id => new NodeId(id))), NodeSet.Of(new NodeId(6)));
-        return FoundedCluster.Boot(new NodeId(1), configuration, ProtocolSettings.Paper).State with
+        return FoundedCluster.Boot(new NodeId(1), configuration, ProtocolOptions.Paper).State with
         {
             Role = new Role.Leader(
                 NodeMap.From(followers.Select(follower => (new NodeId(follower.Id), follower.Progress))), [], MonotonicTime.Zero,

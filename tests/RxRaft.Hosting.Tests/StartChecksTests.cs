@@ -19,7 +19,7 @@ public sealed class StartChecksTests
         {
             builder.Environment.EnvironmentName = environment;
             builder.Services.AddRaft(section, new NewIds());
-        }, option == "" ? [] : [("ChecksDeterminism", option)]);
+        }, option == "" ? [] : [("CheckDeterminism", option)]);
         var node = hosts.GetService<RaftNode<Guid, int, int>>();
 
         var failure = await Xunit.Record.ExceptionAsync(() => node.ProposeAsync(1));

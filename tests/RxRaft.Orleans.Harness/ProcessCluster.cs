@@ -29,7 +29,7 @@ internal sealed class ProcessCluster : IAsyncDisposable
         var builder = Host.CreateEmptyApplicationBuilder(new() { Args = settings });
         builder.Services.AddHealthChecks().AddRaftReadiness();
         builder.UseOrleansClient(orleans =>
-            (redis is null ? orleans.UseRxRaftClustering(SiloProgram.AddCluster(builder)) : orleans.UseRedisClustering(redis))
+            (redis is null ? orleans.UseRaftClustering(SiloProgram.AddCluster(builder)) : orleans.UseRedisClustering(redis))
             .Configure<ClientMessagingOptions>(options => options.ResponseTimeout = TimeSpan.FromSeconds(5))
             .Configure<GatewayOptions>(options => options.GatewayListRefreshPeriod = TimeSpan.FromSeconds(2)));
         client = builder.Build();

@@ -24,7 +24,7 @@ internal static class SiloProgram
                 .Configure<ClusterMembershipOptions>(settings.GetSection("Membership"))
                 .Configure<ReminderOptions>(options => options.MinimumReminderPeriod = TimeSpan.FromSeconds(1))
                 .Configure<ReminderOptions>(options => options.RefreshReminderListPeriod = TimeSpan.FromSeconds(10));
-            if (settings["Redis"] is not { } redis) silo.UseRxRaftClustering(AddCluster(builder));
+            if (settings["Redis"] is not { } redis) silo.UseRaftClustering(AddCluster(builder));
             else silo.UseRedisClustering(redis)
                 .AddRedisGrainStorageAsDefault(options => options.ConfigurationOptions = ConfigurationOptions.Parse(redis));
         });

@@ -39,7 +39,7 @@ public sealed class ConfigurationTests : IAsyncLifetime
     {
         var builder = Host.CreateEmptyApplicationBuilder(new());
         var raft = builder.Services.AddRaftClient(options => options.Cluster = "orleans");
-        using var host = builder.UseOrleans(silo => silo.UseRxRaftClustering(raft)).Build();
+        using var host = builder.UseOrleans(silo => silo.UseRaftClustering(raft)).Build();
 
         var failure = await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync());
 
@@ -72,7 +72,7 @@ public sealed class ConfigurationTests : IAsyncLifetime
     public async Task Storage_uses_the_serializer_that_is_registered_with_its_name()
     {
         var silo = await cluster.StartSiloAsync("voter", configure: builder => builder
-            .AddRxRaftGrainStorage("binary").Services.AddKeyedSingleton<IGrainStorageSerializer, OrleansGrainStorageSerializer>("binary"));
+            .AddRaftGrainStorage("binary").Services.AddKeyedSingleton<IGrainStorageSerializer, OrleansGrainStorageSerializer>("binary"));
         var (storage, grain) = (silo.Services.GetRequiredKeyedService<IGrainStorage>("binary"), GrainId.Create("user", "ada"));
 
         await storage.WriteStateAsync("number", grain, new GrainState<int>(7));
@@ -112,7 +112,7 @@ public sealed class ConfigurationTests : IAsyncLifetime
         builder = CreateBuilder();
         // example
         var raft = builder.Services.AddRaftClient(builder.Configuration.GetSection("RaftClient"));
-        builder.UseOrleansClient(client => client.UseRxRaftClustering(raft));
+        builder.UseOrleansClient(client => client.UseRaftClustering(raft));
         // end
         using var clientHost = builder.Build();
 
@@ -141,7 +141,7 @@ public sealed class ConfigurationTests : IAsyncLifetime
         var raft = settings["Raft:DataDirectory"] is null
             ? builder.Services.AddRaftClient(settings.GetSection("RaftClient"))
             : builder.Services.AddRaft(settings.GetSection("Raft"));            // a voter
-        builder.UseOrleans(silo => silo.UseRxRaftClustering(raft));
+        builder.UseOrleans(silo => silo.UseRaftClustering(raft));
         // end
     }
 }

@@ -34,7 +34,7 @@ public sealed class StateMachineTests
         var options = SimulatedClusterOptions.Create(nodes: 3, seed: 7).WithStateMachine(new OrleansStateMachine());
         using var cluster = new SimulatedCluster(options, new HistoricalScheduler());
         cluster.Start();
-        Assert.True(cluster.RunUntil(view => view.Leader.IsSome, TimeSpan.FromSeconds(2)));
+        cluster.RunUntil(view => view.Leader.IsSome, TimeSpan.FromSeconds(2));
         var leader = cluster.Leader.Single();
 
         var inserts = cluster.RunningNodes.Where(node => node != leader).Select(node => cluster

@@ -74,7 +74,7 @@ public sealed class ShopTests : IDisposable
         foreach (var node in cluster.Nodes) cluster.Kill(node);
         cluster.RunFor(TimeSpan.FromHours(1));
         foreach (var node in cluster.Nodes) cluster.Restart(node);
-        cluster.RunUntil(_ => cluster.Leaders.Count > 0, 10 * Second);
+        cluster.TryRunUntil(_ => cluster.Leaders.Count > 0, 10 * Second);
 
         Propose(new Pay(Id));
 
@@ -114,12 +114,12 @@ public sealed class ShopTests : IDisposable
         var file = Path.GetTempFileName();
         var (first, items) = (Leader, new List<ShopItem>());
         using (var projection = new Projection(file))
-        using (GetNode(first).Changes().Subscribe(projection.Apply))
+        using (GetNode(first).ObserveChanges().Subscribe(projection.Apply))
             Propose(new Place(Id, "tea", Second));
         cluster.RunFor(2 * Second);
 
         using (var projection = new Projection(file))
-        using (GetNode(cluster.Nodes.First(node => node != first)).Changes(after: projection.Position).Subscribe(items.Add))
+        using (GetNode(cluster.Nodes.First(node => node != first)).ObserveChanges(after: projection.Position).Subscribe(items.Add))
             cluster.RunFor(Second);
         File.Delete(file);
 

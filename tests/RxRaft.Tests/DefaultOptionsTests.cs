@@ -48,7 +48,7 @@ public sealed class DefaultOptionsTests
     {
         var options = new RaftNodeOptions { Id = new(1), Transport = null!, Storage = null! };
 
-        Assert.Equal(ProtocolSettings.Default, options.Settings);
+        Assert.Equal(ProtocolOptions.Default, options.Protocol);
     }
 
     private RaftNode<Arr<string>, string, int>[] Start(ClusterConfiguration cluster, int runningCount)
@@ -62,7 +62,7 @@ public sealed class DefaultOptionsTests
                 InitialConfiguration = cluster,
                 Transport = network.Connect(id),
                 Storage = new InMemoryStorage(),
-                Settings = ProtocolSettings.Default with { Seed = 1 },
+                Protocol = ProtocolOptions.Default with { Seed = 1 },
                 Scheduler = scheduler,
             }, ListStateMachine.Instance)),
         ];

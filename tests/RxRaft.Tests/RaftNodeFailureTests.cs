@@ -7,7 +7,7 @@ namespace RxRaft.Tests;
 /// <summary>A node that cannot apply an entry stops applying, reports the reason, and keeps its log.</summary>
 public sealed class RaftNodeFailureTests
 {
-    private static readonly Func<ProtocolSettings, ProtocolSettings> SnapshotEveryFiveEntries =
+    private static readonly Func<ProtocolOptions, ProtocolOptions> SnapshotEveryFiveEntries =
         settings => settings with { Snapshots = new() { Entries = 5, TrailingEntries = 0 } };
 
     [Fact]

@@ -11,7 +11,7 @@ public sealed class RaftNodeMembershipTests
     private static readonly NodeId S4 = new(4);
     private static readonly RequestOutcome Done = new RequestOutcome.Done();
 
-    private static readonly Func<ProtocolSettings, ProtocolSettings> FrequentSnapshots =
+    private static readonly Func<ProtocolOptions, ProtocolOptions> FrequentSnapshots =
         settings => settings with { Snapshots = new() { Entries = 10, TrailingEntries = 2 } };
 
     [Fact]
@@ -233,7 +233,7 @@ public sealed class RaftNodeMembershipTests
                 Id = id,
                 Transport = cluster.Network.Connect(id),
                 Storage = new InMemoryStorage(),
-                Settings = NodeHarness.SeededSettings,
+                Protocol = NodeHarness.SeededSettings,
                 Scheduler = cluster.Scheduler,
             }, ListStateMachine.Instance);
 

@@ -16,7 +16,7 @@ public sealed class RaftNodeOnRealThreadsTests : IAsyncLifetime
     private readonly InMemoryNetwork network = new(Configuration);
     private readonly Dictionary<NodeId, InMemoryStorage> storages = [];
     private readonly Dictionary<NodeId, RaftNode<Arr<string>, string, int>> nodes = [];
-    private readonly ProtocolSettings settings = ProtocolSettings.Paper with { Snapshots = new() { Entries = 60, TrailingEntries = 5 } };
+    private readonly ProtocolOptions settings = ProtocolOptions.Paper with { Snapshots = new() { Entries = 60, TrailingEntries = 5 } };
 
     public Task InitializeAsync()
     {
@@ -49,7 +49,7 @@ public sealed class RaftNodeOnRealThreadsTests : IAsyncLifetime
             Id = S4,
             Transport = network.Connect(S4),
             Storage = GetStorage(S4),
-            Settings = settings,
+            Protocol = settings,
         }, ListStateMachine.Instance);
         var commands = ProposeAtAllNodes("meanwhile", 200);
 
@@ -135,7 +135,7 @@ public sealed class RaftNodeOnRealThreadsTests : IAsyncLifetime
             InitialConfiguration = ClusterConfiguration.Of(9),
             Transport = network.Connect(S9),
             Storage = storage,
-            Settings = ProtocolSettings.Paper,
+            Protocol = ProtocolOptions.Paper,
         });
         await storage.WriteStarted.WaitAsync(Timeout);
 
@@ -154,7 +154,7 @@ public sealed class RaftNodeOnRealThreadsTests : IAsyncLifetime
             InitialConfiguration = Configuration,
             Transport = network.Connect(id),
             Storage = GetStorage(id),
-            Settings = settings,
+            Protocol = settings,
         }, ListStateMachine.Instance);
 
     private InMemoryStorage GetStorage(NodeId id) => storages.TryGetValue(id, out var storage) ? storage : storages[id] = new();
@@ -210,7 +210,7 @@ public sealed class RaftNodeOnRealThreadsTests : IAsyncLifetime
         public void Release() => released.Set();
 
         // A blank node that is alone would win its election inside RaftNode.Start. This one waits for a timeout.
-        public override PersistentState Recover() => FoundedCluster.CreateStorage(S9, ClusterConfiguration.Of(9), ProtocolSettings.Paper);
+        public override PersistentState Recover() => FoundedCluster.CreateStorage(S9, ClusterConfiguration.Of(9), ProtocolOptions.Paper);
 
         public override IObservable<Unit> Persist(Effect.Persist change) => Observable.Defer(() =>
         {

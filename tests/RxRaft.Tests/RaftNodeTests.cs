@@ -22,7 +22,7 @@ public sealed class RaftNodeTests
             InitialConfiguration = Configuration,
             Transport = network.Connect(id),
             Storage = new InMemoryStorage(),
-            Settings = ProtocolSettings.Paper,
+            Protocol = ProtocolOptions.Paper,
         })).Strict();
 
         var agreed = await Observable.CombineLatest(nodes.Map(node => node.Leadership))
@@ -188,7 +188,7 @@ public sealed class RaftNodeTests
             InitialConfiguration = configuration ?? Configuration,
             Transport = network.Connect(new NodeId(1)),
             Storage = storage,
-            Settings = NodeHarness.SeededSettings,
+            Protocol = NodeHarness.SeededSettings,
             Scheduler = scheduler,
         });
 

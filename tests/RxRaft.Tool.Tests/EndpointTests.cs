@@ -62,7 +62,7 @@ public sealed class EndpointTests(SingleReplica fixture) : IClassFixture<SingleR
         await app.StartAsync();
 
         foreach (var request in Restricted) await AssertProblem(otherUrl, request, 403, "disabled");
-        Assert.Null((await http.GetFromJsonAsync<RaftStatus>($"{otherUrl}/raft"))!.Leader);
+        Assert.Null((await http.GetFromJsonAsync<ClusterStatus>($"{otherUrl}/raft"))!.Leader);
     }
 
     [Fact]
@@ -138,8 +138,8 @@ public sealed class EndpointTests(SingleReplica fixture) : IClassFixture<SingleR
 
         foreach (var request in Restricted.Select(request => request.ToLowerInvariant().Replace("2", "{id}").Split(' ')))
             Assert.NotNull(document["paths"]![$"/raft/{request[1]}"]![request[0]]!["responses"]!["403"]);
-        Assert.Equal(GetNames(status), GetNames(document["components"]!["schemas"]!["RaftStatus"]!["properties"]));
-        Assert.Equal(GetNames(status["node"]), GetNames(document["components"]!["schemas"]!["RaftNodeStatus"]!["properties"]));
+        Assert.Equal(GetNames(status), GetNames(document["components"]!["schemas"]!["ClusterStatus"]!["properties"]));
+        Assert.Equal(GetNames(status["node"]), GetNames(document["components"]!["schemas"]!["NodeReport"]!["properties"]));
 
         static string[] GetNames(JsonNode? node) => [.. node!.AsObject().Select(property => property.Key)];
     }

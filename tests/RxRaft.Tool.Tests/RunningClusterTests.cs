@@ -21,7 +21,7 @@ public sealed class RunningClusterTests : IAsyncLifetime
         await replicas.Stop(dead);
         for (var i = 0; i < 5; i++) await replicas.SetFlag(asked, $"f{i}");
 
-        await Replicas.WaitUntil(async () => (await replicas.RunAt(asked, "members", "--json")).ReadJson<RaftMemberStatus[]>()
+        await Replicas.WaitUntil(async () => (await replicas.RunAt(asked, "members", "--json")).ReadJson<MemberStatus[]>()
             .All(member => member.Id == dead
                 ? member is { Node: null, Lag: >= 5, LastContactSeconds: > 0.3 }
                 : member is { Node: { LogBytes: > 0, DiskLatencySeconds: > 0, AppliedIndex: > 5 }, Lag: 0, LastContactSeconds: < 0.3 }));
@@ -62,7 +62,7 @@ public sealed class RunningClusterTests : IAsyncLifetime
             () => Task.FromResult(replicas.GetTransport(2).Clients.Count + replicas.GetTransport(3).Clients.Count == 4));
 
         await Replicas.WaitUntil(
-            async () => (await replicas.RunAt(1, "status", "--json")).ReadJson<RaftStatus>().Clients is [{ Count: 2 }]);
+            async () => (await replicas.RunAt(1, "status", "--json")).ReadJson<ClusterStatus>().Clients is [{ Count: 2 }]);
         await Replicas.WaitUntil(async () => Regex.IsMatch(
             (await replicas.RunAt(1, "status")).Output, $@"CLIENT +VERSION .*\n{ProgramVersion.Application} +\S+ +\S+ +1\.\.1 +2 +-"));
         await Replicas.WaitUntil(async () => (await replicas.Http.GetStringAsync($"{replicas.GetUrl(1)}/raft/dashboard"))

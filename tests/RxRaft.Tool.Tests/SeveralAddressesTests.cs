@@ -11,14 +11,14 @@ public sealed class SeveralAddressesTests(SingleReplica fixture) : IClassFixture
     private readonly string file = fixture.Replicas.GetPath(Guid.NewGuid());
     private readonly WebApplication app = WebApplication.Create(
         ["Urls=http://127.0.0.1:0", "hostBuilder:reloadConfigOnChange=false", "Logging:Console:LogLevel:Default=None"]);
-    private readonly RaftStatus[] statuses = new RaftStatus[3];
+    private readonly ClusterStatus[] statuses = new ClusterStatus[3];
     private readonly Func<HttpResponse, Task>[] downloads = new Func<HttpResponse, Task>[3];
     private Seq<int> downloaded;
     private byte[] backup = [];
 
     public async Task InitializeAsync()
     {
-        var real = (await fixture.Replicas.RunAt(1, "status", "--json")).ReadJson<RaftStatus>();
+        var real = (await fixture.Replicas.RunAt(1, "status", "--json")).ReadJson<ClusterStatus>();
         backup = await fixture.Replicas.Http.GetByteArrayAsync($"{fixture.Replicas.GetUrl(1)}/raft/backup?stale=true");
         for (var i = 0; i < statuses.Length; i++)
         {

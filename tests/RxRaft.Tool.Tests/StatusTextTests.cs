@@ -7,7 +7,7 @@ public sealed class StatusTextTests
     [Fact]
     public void Status_names_each_node_without_a_snapshot_at_the_active_level()
     {
-        RaftMemberStatus[] members = [CreateMember(1, snapshotLevel: 2), CreateMember(2, snapshotLevel: 1)];
+        MemberStatus[] members = [CreateMember(1, snapshotLevel: 2), CreateMember(2, snapshotLevel: 1)];
 
         var lines = StatusText.Format(new("flags", Leader: 1, Term: 1, FeatureLevel: 2, LibraryLevel: 1, members[0].Node!, members));
 
@@ -18,14 +18,14 @@ public sealed class StatusTextTests
     public void Slow_voters_are_neither_unreachable_nor_a_lost_quorum()
     {
         var own = CreateMember(1, snapshotLevel: 1);
-        RaftMemberStatus[] members = [own, own with { Id = 2, Node = null, IsSlow = true }, own with { Id = 3, Node = null }];
+        MemberStatus[] members = [own, own with { Id = 2, Node = null, IsSlow = true }, own with { Id = 3, Node = null }];
 
         var text = string.Join('\n', StatusText.Format(new("flags", Leader: null, 1, 1, 1, own.Node!, members)));
 
         Assert.Matches("S2 +- +slow .*\nS3 +- +unreachable .*\nS2: runs, but is too slow.*\nS3: does not answer S1$", text);
     }
 
-    private static RaftMemberStatus CreateMember(ulong id, int snapshotLevel) => new(id, null, IsVoter: true, 0, 0, new()
+    private static MemberStatus CreateMember(ulong id, int snapshotLevel) => new(id, null, IsVoter: true, 0, 0, new()
     {
         Id = id,
         Role = "follower",

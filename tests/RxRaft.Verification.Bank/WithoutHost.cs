@@ -35,7 +35,7 @@ internal static class WithoutHost
         for (var start = 0; start < 2; start++)
         {
             using var storage = FileStorage.Open(folder, new("mixture"), new(1));
-            await using var node = RaftNode.Start(CreateOptions(storage) with { ChecksDeterminism = true }, Keep(Mixture.Filled));
+            await using var node = RaftNode.Start(CreateOptions(storage) with { CheckDeterminism = true }, Keep(Mixture.Filled));
             await node.ProposeAsync(1);
             var mixture = await node.ReadAsync(state => state);
             Require(ReferenceEquals(mixture, Mixture.Filled) == (start == 0), "the state of the snapshot after a restart");

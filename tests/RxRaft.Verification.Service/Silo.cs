@@ -19,7 +19,7 @@ internal static class Silo
     {
         var port = builder.Configuration.GetValue<int>("SiloPort");
         var raft = builder.Services.AddRaft(builder.Configuration.GetSection("Raft"));
-        builder.UseOrleans(silo => silo.ConfigureEndpoints(IPAddress.Loopback, port, gatewayPort: 0).UseRxRaftClustering(raft));
+        builder.UseOrleans(silo => silo.ConfigureEndpoints(IPAddress.Loopback, port, gatewayPort: 0).UseRaftClustering(raft));
         builder.Services.AddHealthChecks().AddRaftReadiness();
         builder.UseRaftEarlyStart();
 

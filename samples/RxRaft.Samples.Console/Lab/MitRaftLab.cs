@@ -19,8 +19,8 @@ internal sealed class MitRaftLab
     private MitRaftLab(SimulatedCluster cluster) => (this.cluster, random) = (cluster, new SeededRandom(cluster.Seed).Fork());
 
     /// <summary>The timing of the lab: election timeouts of 150-300 ms, and at most 10 heartbeats per second.</summary>
-    public static readonly ProtocolSettings Settings =
-        ProtocolSettings.Paper with { HeartbeatInterval = TimeSpan.FromMilliseconds(130) };
+    public static readonly ProtocolOptions Settings =
+        ProtocolOptions.Paper with { HeartbeatInterval = TimeSpan.FromMilliseconds(130) };
 
     /// <summary>
     /// Three nodes elect a leader and agree on the term. Without faults, leader and term do not change afterwards.
@@ -52,7 +52,7 @@ internal sealed class MitRaftLab
         string testName, int nodeCount, ulong seed, NetworkFaults networkFaults, IScheduler scheduler, TimeSpan minDuration,
         Action<MitRaftLab> check)
     {
-        var options = SimulatedClusterOptions.Create(nodeCount, seed) with { Settings = Settings, Network = networkFaults };
+        var options = SimulatedClusterOptions.Create(nodeCount, seed) with { Protocol = Settings, Network = networkFaults };
         using var cluster = new SimulatedCluster(options, scheduler);
         cluster.Start();
         var failure = RunCheck(cluster, minDuration, check);

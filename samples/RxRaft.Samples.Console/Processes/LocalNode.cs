@@ -41,7 +41,7 @@ internal sealed class LocalNode : IAsyncDisposable
                 Id = options.Self,
                 Transport = transport,
                 Storage = storage,
-                Settings = options.Settings,
+                Protocol = options.Settings,
                 Journal = journal,
             }, new Counter())
             : RaftNode.Start(new()
@@ -50,7 +50,7 @@ internal sealed class LocalNode : IAsyncDisposable
                 InitialConfiguration = ClusterConfiguration.OfNodes(toSeq(options.Cluster.Keys)),
                 Transport = transport,
                 Storage = storage,
-                Settings = options.Settings,
+                Protocol = options.Settings,
                 Journal = journal,
             }, new Counter());
         subscriptions.Add(node.ObserveTransitions().Subscribe(Handle, _ => { }));    // immediately: the node replays only one step
@@ -136,7 +136,7 @@ internal sealed class LocalNode : IAsyncDisposable
             .OrderByDescending(follower => follower.Value.MatchIndex.Value).Select(follower => follower.Key).ToList();
         if (candidates.Count == 0) return;
 
-        using var timeout = new CancellationTokenSource(2 * state.Settings.MaxElectionTimeout);
+        using var timeout = new CancellationTokenSource(2 * state.Options.MaxElectionTimeout);
         try
         {
             await node.TransferLeadershipAsync(candidates[0], timeout.Token).ConfigureAwait(false);

@@ -8,14 +8,14 @@ namespace RxRaft.Samples;
 /// <param name="Data">The directory of the node's storage.</param>
 internal sealed record NodeOptions(NodeId Self, NodeAddresses Cluster, IPEndPoint Listen, string Data)
 {
-    public static readonly ClusterId DefaultName = new("console");
+    public static readonly ClusterName DefaultName = new("console");
 
     /// <summary>Election timeouts of 150 to 300 ms, and a heartbeat every 50 ms.</summary>
-    public static readonly ProtocolSettings DefaultSettings = CreateSettings(
-        ProtocolSettings.Paper.MinElectionTimeout, ProtocolSettings.Paper.MaxElectionTimeout);
+    public static readonly ProtocolOptions DefaultSettings = CreateSettings(
+        ProtocolOptions.Paper.MinElectionTimeout, ProtocolOptions.Paper.MaxElectionTimeout);
 
     /// <summary>The name of the cluster. Nodes reject connections of other clusters.</summary>
-    public ClusterId Name { get; init; } = DefaultName;
+    public ClusterName Name { get; init; } = DefaultName;
 
     /// <summary>Whether the node is not an initial member, but waits until it is added to the running cluster.</summary>
     public bool Join { get; init; }
@@ -26,7 +26,7 @@ internal sealed record NodeOptions(NodeId Self, NodeAddresses Cluster, IPEndPoin
     /// <summary>Whether plain text is also allowed between different hosts.</summary>
     public bool AllowPlaintext { get; init; }
 
-    public ProtocolSettings Settings { get; init; } = DefaultSettings;
+    public ProtocolOptions Settings { get; init; } = DefaultSettings;
 
     /// <summary>The directory in which every step of the node is recorded. None: no journal.</summary>
     public Option<string> Journal { get; init; }
@@ -38,8 +38,8 @@ internal sealed record NodeOptions(NodeId Self, NodeAddresses Cluster, IPEndPoin
     public bool WithParent { get; init; }
 
     /// <summary>Creates settings with a heartbeat interval of a third of the minimum election timeout.</summary>
-    public static ProtocolSettings CreateSettings(TimeSpan minElectionTimeout, TimeSpan maxElectionTimeout) =>
-        ProtocolSettings.Paper with
+    public static ProtocolOptions CreateSettings(TimeSpan minElectionTimeout, TimeSpan maxElectionTimeout) =>
+        ProtocolOptions.Paper with
         {
             MinElectionTimeout = minElectionTimeout,
             MaxElectionTimeout = maxElectionTimeout,

@@ -11,11 +11,11 @@ internal static class ProcessArguments
         "Directory for the stored data; created if it is missing. A node that starts again with the same directory continues where it "
         + "stopped. 'cluster' uses a subdirectory for each node: 1, 2 and so on. Required.");
 
-    private static readonly Cli.Option<ClusterId> Name = Create(
+    private static readonly Cli.Option<ClusterName> Name = Create(
         "--name name", "Name of the cluster. Nodes reject nodes and data of other clusters. Default: console.",
         NodeOptionParser.ParseClusterName);
 
-    private static readonly Cli.Option<ProtocolSettings> ElectionTimeout = Create(
+    private static readonly Cli.Option<ProtocolOptions> ElectionTimeout = Create(
         "--election-ms min-max",
         "Range of the election timeout, the same for all nodes. The heartbeat interval is a third of the minimum. Default: 150-300.",
         ParseElectionTimeout);
@@ -105,7 +105,7 @@ internal static class ProcessArguments
         return command;
     }
 
-    private static Either<string, ProtocolSettings> ParseElectionTimeout(string text) =>
+    private static Either<string, ProtocolOptions> ParseElectionTimeout(string text) =>
         NodeOptionParser.ParseElectionTimeout(text, NodeOptions.CreateSettings);
 
     /// <summary>Rejects plain text between hosts, unless it is explicitly allowed.</summary>

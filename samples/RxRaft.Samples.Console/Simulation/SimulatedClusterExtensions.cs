@@ -9,7 +9,7 @@ internal static class SimulatedClusterExtensions
     private static readonly SnapshotPolicy FrequentSnapshots = new() { Entries = 50, TrailingEntries = 10 };
 
     public static SimulatedClusterOptions WithCounter(this SimulatedClusterOptions options) =>
-        (options with { Settings = options.Settings with { Snapshots = FrequentSnapshots } }).WithStateMachine(new Counter());
+        (options with { Protocol = options.Protocol with { Snapshots = FrequentSnapshots } }).WithStateMachine(new Counter());
 
     public static RaftNode<long, long, long> GetCounterNode(this SimulatedCluster cluster, NodeId node) =>
         cluster.GetNode<long, long, long>(node);

@@ -14,11 +14,11 @@ internal sealed record Countdown(string Name, TimeSpan Remaining, TimeSpan Maxim
     public static Seq<Countdown> For(NodeState state, Func<MonotonicTime, TimeSpan> getRemaining) => state.Role switch
     {
         Role.Leader leader => Seq(
-            new Countdown("lease", state.LeaseEnd.Map(getRemaining).IfNone(TimeSpan.Zero), state.Settings.LeaseDuration),
-            new Countdown("heartbeat", getRemaining(leader.HeartbeatDeadline), state.Settings.HeartbeatInterval)),
+            new Countdown("lease", state.LeaseEnd.Map(getRemaining).IfNone(TimeSpan.Zero), state.Options.LeaseDuration),
+            new Countdown("heartbeat", getRemaining(leader.HeartbeatDeadline), state.Options.HeartbeatInterval)),
         Role.Follower => Seq1(
-            new Countdown("election", getRemaining(state.ElectionDeadline), state.Settings.MaxElectionTimeout)),
+            new Countdown("election", getRemaining(state.ElectionDeadline), state.Options.MaxElectionTimeout)),
         _ => Seq1(
-            new Countdown("retry", getRemaining(state.ElectionDeadline), state.Settings.MaxElectionTimeout)),
+            new Countdown("retry", getRemaining(state.ElectionDeadline), state.Options.MaxElectionTimeout)),
     };
 }

@@ -18,7 +18,7 @@ internal sealed class FailoverWarmup(StoreNode node) : BackgroundService
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     // Long enough that the early election, which is still being compiled, comes before an ordinary one.
-    private static readonly ProtocolSettings FastElections =
+    private static readonly ProtocolOptions FastElections =
         StoreOptions.CreateSettings(TimeSpan.FromMilliseconds(200), TimeSpan.FromMilliseconds(300));
 
     /// <summary>Waits until the real cluster has a leader, because its first election is more urgent.</summary>
@@ -59,7 +59,7 @@ internal sealed class FailoverWarmup(StoreNode node) : BackgroundService
                 InitialConfiguration = configuration,
                 Transport            = transport,
                 Storage              = new InMemoryStorage(),
-                Settings             = FastElections,
+                Protocol             = FastElections,
             }, new StoreStateMachine())));
             await Task.WhenAll(nodes.Select(node => WriteAsync(node, timeout.Token))).ConfigureAwait(false);
             await Observable.Timer(FastElections.HeartbeatInterval).ToTask(timeout.Token).ConfigureAwait(false);    // the logs become equal
@@ -84,7 +84,7 @@ internal sealed class FailoverWarmup(StoreNode node) : BackgroundService
     }
 
     private static TcpTransport CreateTransport(NodeId node) =>
-        TcpTransport.Start(new(new ClusterId("warmup"), node, new IPEndPoint(IPAddress.Loopback, 0)));
+        TcpTransport.Start(new(new ClusterName("warmup"), node, new IPEndPoint(IPAddress.Loopback, 0)));
 
     private static Task<Seq<ChangeResult>> WriteAsync(
         RaftNode<Store, ChangeBatch, Seq<ChangeResult>> node, CancellationToken cancellationToken) => node.ProposeAsync(

@@ -13,16 +13,16 @@ internal sealed record StoreOptions(
 {
     public const long DefaultMaxClientMemoryBytes = 128 << 20;
 
-    public static readonly ClusterId DefaultCluster = new("kv");
+    public static readonly ClusterName DefaultCluster = new("kv");
 
     public static readonly TimeSpan DefaultRequestTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Settings with election timeouts of 1 to 2 s. A leader whose process ends is replaced without waiting for them.</summary>
-    public static readonly ProtocolSettings DefaultSettings =
-        CreateSettings(ProtocolSettings.Default.MinElectionTimeout, ProtocolSettings.Default.MaxElectionTimeout);
+    public static readonly ProtocolOptions DefaultSettings =
+        CreateSettings(ProtocolOptions.Default.MinElectionTimeout, ProtocolOptions.Default.MaxElectionTimeout);
 
     /// <summary>Name of the cluster. Nodes reject connections from other clusters.</summary>
-    public ClusterId Cluster { get; init; } = DefaultCluster;
+    public ClusterName Cluster { get; init; } = DefaultCluster;
 
     /// <summary>Where this node listens for other nodes.</summary>
     public required IPEndPoint RaftEndPoint { get; init; }
@@ -51,7 +51,7 @@ internal sealed record StoreOptions(
     /// <summary>Limit for the unread replies and half-sent requests of all clients together.</summary>
     public long MaxClientMemoryBytes { get; init; } = DefaultMaxClientMemoryBytes;
 
-    public ProtocolSettings Settings { get; init; } = DefaultSettings;
+    public ProtocolOptions Settings { get; init; } = DefaultSettings;
 
     /// <summary>Whether the node stops when its standard input ends, which means that the parent process has exited.</summary>
     public bool StopsWithParent { get; init; }
@@ -62,8 +62,8 @@ internal sealed record StoreOptions(
     /// <summary>Minimum level of the log on standard error; none for no log.</summary>
     public Option<LogLevel> MinLogLevel { get; init; }
 
-    public static ProtocolSettings CreateSettings(TimeSpan minElectionTimeout, TimeSpan maxElectionTimeout) =>
-        ProtocolSettings.Default with
+    public static ProtocolOptions CreateSettings(TimeSpan minElectionTimeout, TimeSpan maxElectionTimeout) =>
+        ProtocolOptions.Default with
         {
             MinElectionTimeout = minElectionTimeout,
             MaxElectionTimeout = maxElectionTimeout,

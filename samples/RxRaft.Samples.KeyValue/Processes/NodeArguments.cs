@@ -14,11 +14,11 @@ internal static class NodeArguments
     private static readonly Seq<LogLevel> LogLevels = Seq(
         LogLevel.Trace, LogLevel.Debug, LogLevel.Information, LogLevel.Warning, LogLevel.Error, LogLevel.Critical);
 
-    private static readonly Cli.Option<ClusterId> Name = Create(
+    private static readonly Cli.Option<ClusterName> Name = Create(
         "--name name", "Name of the cluster. Nodes and data of other clusters are rejected. Default: kv.",
         NodeOptionParser.ParseClusterName);
 
-    private static readonly Cli.Option<ProtocolSettings> ElectionTimeout = Create(
+    private static readonly Cli.Option<ProtocolOptions> ElectionTimeout = Create(
         "--election-ms min-max",
         "Election timeout; its minimum is four to six heartbeat intervals. Must be the same at every node. Default: 1000-2000.",
         text => NodeOptionParser.ParseElectionTimeout(text, StoreOptions.CreateSettings));
@@ -98,7 +98,7 @@ internal static class NodeArguments
             RaftEndPoint    = error.Unwrap(GetEndPoint(input, RaftAddresses, RaftListen, nodeId))!,
             ClientEndPoint  = error.Unwrap(GetEndPoint(input, ClientAddresses, ClientListen, nodeId))!,
             Cluster         = input.Find(Name).IfNone(StoreOptions.DefaultCluster),
-            Settings        = settings with { LeaseReads = input.GetValue(LeaseReads) },
+            Settings        = settings with { UseLeaseReads = input.GetValue(LeaseReads) },
             RequestTimeout  = input.Find(Timeout).Match(ms => TimeSpan.FromMilliseconds(ms), StoreOptions.DefaultRequestTimeout),
             MinLogLevel     = input.Find(Log),
             Tls             = error.Unwrap(NodeOptionParser.ReadTlsFiles(input)),

@@ -18,7 +18,7 @@ internal static class GoldenOptions
             Network = NetworkFaults.None with { MinLatency = networkLatency, MaxLatency = networkLatency },
             Storage = new StorageFaults(storageLatency, storageLatency),
             MaxClockDrift = 0,
-            Settings = ReadSettings(command),
+            Protocol = ReadSettings(command),
         };
     }
 
@@ -35,11 +35,11 @@ internal static class GoldenOptions
         return new(new((ulong)term), None, RaftLog.Empty.Append(toSeq(entries.ToArray())));
     }
 
-    private static ProtocolSettings ReadSettings(GoldenCommand command)
+    private static ProtocolOptions ReadSettings(GoldenCommand command)
     {
         var electionTimeout = command.ReadOption("election-timeout", text => ParseRange(command, text), (Min: 150, Max: 300));
         var (limits, snapshots) = (new Limits(), new SnapshotPolicy());
-        return ProtocolSettings.Paper with
+        return ProtocolOptions.Paper with
         {
             MinElectionTimeout = TimeSpan.FromMilliseconds(electionTimeout.Min),
             MaxElectionTimeout = TimeSpan.FromMilliseconds(electionTimeout.Max),

@@ -44,8 +44,8 @@ internal static class MomentViews
     {
         var state = node.State;
         var (deadline, total) = state.Role is Role.Leader
-            ? (state.LeaseEnd.IfNone(MonotonicTime.Never), state.Settings.MinElectionTimeout)
-            : (state.IsVoter ? state.ElectionDeadline : MonotonicTime.Never, state.Settings.MaxElectionTimeout);
+            ? (state.LeaseEnd.IfNone(MonotonicTime.Never), state.Options.MinElectionTimeout)
+            : (state.IsVoter ? state.ElectionDeadline : MonotonicTime.Never, state.Options.MaxElectionTimeout);
         if (node.Status == ProcessStatus.Down || deadline == MonotonicTime.Never) return null;
 
         var remaining = deadline - state.Now - (time - node.LastStep.At);

@@ -8,7 +8,7 @@ using static System.FormattableString;
 namespace RxRaft.AspNetCore;
 
 /// <summary>The texts and numbers of the dashboard. All times are in UTC, and all numbers in the invariant culture.</summary>
-internal sealed record DashboardModel(RaftStatus Status, ClusterHistory History, DateTimeOffset Now)
+internal sealed record DashboardModel(ClusterStatus Status, ClusterHistory History, DateTimeOffset Now)
 {
     public const string Missing = "–";
 
@@ -78,9 +78,9 @@ internal sealed record DashboardModel(RaftStatus Status, ClusterHistory History,
             [new("slowest follower", sample => sample.FollowerLag), new($"not applied at {Self}", sample => sample.Unapplied)]),
     ];
 
-    private IEnumerable<RaftMemberStatus> Voters => Status.Members.Where(member => member.IsVoter);
+    private IEnumerable<MemberStatus> Voters => Status.Members.Where(member => member.IsVoter);
 
-    public static string DescribeRole(RaftMemberStatus member) => GetRole(member) switch
+    public static string DescribeRole(MemberStatus member) => GetRole(member) switch
     {
         _ when member.IsSlow => "slow",
         DisplayedRole.PreCandidate => "pre-candidate",
@@ -88,7 +88,7 @@ internal sealed record DashboardModel(RaftStatus Status, ClusterHistory History,
         var role => role.ToString().ToLowerInvariant(),
     };
 
-    public static string FormatLevels(RaftClientStatus client) =>
+    public static string FormatLevels(ClientStatus client) =>
         client.MaxFeatureLevel == 0 ? Missing : Invariant($"{client.Part} {client.MinFeatureLevel} to {client.MaxFeatureLevel}").Trim();
 
     public string FormatTime(DateTimeOffset time) => time.UtcDateTime.Date == Now.UtcDateTime.Date
@@ -119,17 +119,17 @@ internal sealed record DashboardModel(RaftStatus Status, ClusterHistory History,
     private static (string, string) Introduce(string node, string problem) =>
         problem.StartsWith(node + " ", StringComparison.Ordinal) ? (node, problem[(node.Length + 1)..]) : (node + ":", problem);
 
-    private static bool HasStopped(RaftNodeStatus node) => node.Problem == StatusCollector.DescribeStopped(new(node.Id));
+    private static bool HasStopped(NodeReport node) => node.Problem == StatusCollector.DescribeStopped(new(node.Id));
 
-    private string? FindProblem(RaftMemberStatus member) =>
+    private string? FindProblem(MemberStatus member) =>
         member.IsSlow ? $"S{member.Id} runs, but is too slow to report its status"
         : member.Node is null ? $"S{member.Id} does not answer {Self}"
         : member.Node.Problem ?? (member.Lag > MaxLag ? Invariant($"S{member.Id} is {member.Lag:N0} entries behind") : null);
 
     /// <remarks>A status has only the leader's term. A follower is known to be in it when it has an entry of that term.</remarks>
-    private ulong? GetTerm(RaftMemberStatus member) => member.Node?.LastTerm == Status.Term ? Status.Term : null;
+    private ulong? GetTerm(MemberStatus member) => member.Node?.LastTerm == Status.Term ? Status.Term : null;
 
-    private static DisplayedRole GetRole(RaftMemberStatus member) => member.Node switch
+    private static DisplayedRole GetRole(MemberStatus member) => member.Node switch
     {
         null when member.IsSlow => DisplayedRole.Unknown,
         null => DisplayedRole.Unreachable,

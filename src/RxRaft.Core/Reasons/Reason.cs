@@ -232,7 +232,7 @@ public abstract record Reason
     /// <param name="Problem">What is wrong with the leader, in English: <c>it is short of disk space</c>, for example.</param>
     public sealed record LeaderImpaired(NodeId Leader, NodeId Target, string Problem) : Reason;
 
-    /// <summary>A leader transfers its leadership to a voter with a higher <see cref="ProtocolSettings.LeaderPriority"/>.</summary>
+    /// <summary>A leader transfers its leadership to a voter with a higher <see cref="ProtocolOptions.LeaderPriority"/>.</summary>
     /// <param name="Leader">This node.</param>
     /// <param name="Priority">Its priority.</param>
     /// <param name="Target">The voter that is to become leader.</param>

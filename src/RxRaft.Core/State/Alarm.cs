@@ -132,7 +132,7 @@ public enum AlarmKind
     /// </remarks>
     MemberUnreachable = 24,
 
-    /// <summary>A node with <see cref="ProtocolSettings.LeaderPriority"/> 0 remains the leader, so leader work and outboxes wait.</summary>
+    /// <summary>A node with <see cref="ProtocolOptions.LeaderPriority"/> 0 remains the leader, so leader work and outboxes wait.</summary>
     /// <remarks>
     /// Start or repair a voter with a higher priority. If an operator has chosen this leader, run <c>rxraft transfer</c>.
     /// </remarks>

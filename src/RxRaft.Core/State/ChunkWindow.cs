@@ -24,7 +24,7 @@ public sealed record ChunkWindow(
     internal ChunkWindow OnLost() => this with { Chunks = Math.Max(MinChunks, Chunks / 2), TimedChunk = None };
 
     /// <summary>Adapts the window, once in each round trip.</summary>
-    internal ChunkWindow OnAcknowledged(long receivedBytes, MonotonicTime now, ProtocolSettings settings)
+    internal ChunkWindow OnAcknowledged(long receivedBytes, MonotonicTime now, ProtocolOptions settings)
     {
         if (TimedChunk.Case is not (long end, MonotonicTime sentAt) || receivedBytes < end) return this;
 

@@ -4,7 +4,7 @@ namespace RxRaft.Protocol;
 /// Creates configurations from lists of ids that were read from storage or the network, and checks the lists.
 /// </summary>
 /// <remarks>
-/// §4.1, §4.3. The rules are those of <see cref="ProtocolSettings.FindProblems(NodeId, ClusterConfiguration)"/> for the
+/// §4.1, §4.3. The rules are those of <see cref="ProtocolOptions.FindProblems(NodeId, ClusterConfiguration)"/> for the
 /// first members of a cluster; in addition, <see cref="ClusterConfiguration.Empty"/> is valid.
 /// </remarks>
 internal static class ConfigurationFactory

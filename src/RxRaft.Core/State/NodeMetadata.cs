@@ -23,15 +23,15 @@ public sealed record NodeInfo(
     public IReadOnlyList<PartSupport> Parts { get; init => field = value.ToValueList(); } = DefaultParts;
 
     /// <summary>Whether the node could upgrade its states when it last tried that.</summary>
-    public TrialResult UpgradeTrial { get; init; }
+    public UpgradeTrialResult UpgradeTrial { get; init; }
 
-    /// <summary>The node's <see cref="ProtocolSettings.FeatureLevelLimit"/>.</summary>
+    /// <summary>The node's <see cref="ProtocolOptions.FeatureLevelLimit"/>.</summary>
     public int? FeatureLevelLimit { get; init; }
 
-    /// <summary>The node's <see cref="ProtocolSettings.LeaseReads"/>.</summary>
+    /// <summary>The node's <see cref="ProtocolOptions.UseLeaseReads"/>.</summary>
     public bool ServesLeaseReads { get; init; }
 
-    /// <summary>The node's <see cref="ProtocolSettings.LeaderPriority"/>.</summary>
+    /// <summary>The node's <see cref="ProtocolOptions.LeaderPriority"/>.</summary>
     public int LeaderPriority { get; init; } = 1;
 
     /// <summary>The address that the node announces for <see cref="ClusterMetadata.Addresses"/>; null if it has none.</summary>
@@ -66,7 +66,7 @@ public sealed record NodeMetadata(
     /// <summary>The disks of peers that the node saw replaced while it was blank. It takes no first configuration from them.</summary>
     public Seq<DiskId> ReplacedDisks { get; init; }
 
-    /// <summary>The latest digest for <see cref="ProtocolSettings.ChecksReplay"/>; null if there is none.</summary>
+    /// <summary>The latest digest for <see cref="ProtocolOptions.CheckReplay"/>; null if there is none.</summary>
     public ReplayDigest? ReplayDigest { get; init; }
 
     /// <summary>Creates the metadata of a disk on which no node has started yet.</summary>

@@ -14,7 +14,7 @@ public sealed record PartSupport(string Name, int MinFeatureLevel, int MaxFeatur
 /// <summary>The result of a node's latest trial: it calls <c>UpgradeState</c> for its states, and throws the new states away.</summary>
 /// <remarks>The numbers are part of the formats of messages and storage, and must not change.</remarks>
 [Experimental("RXRAFT001")]
-public enum TrialResult
+public enum UpgradeTrialResult
 {
     /// <summary>There is no result yet, or nothing to try.</summary>
     None = 0,

@@ -99,9 +99,9 @@ public abstract record Payload
 
         /// <summary>
         /// The <see cref="ApplyContext.ElapsedTime"/> without a command after which the session expires: the
-        /// <see cref="ProtocolSettings.SessionLifetime"/> of the proposing node. Above 0, at most one day.
+        /// <see cref="ProtocolOptions.SessionLifetime"/> of the proposing node. Above 0, at most one day.
         /// </summary>
-        public TimeSpan Lifetime { get; init; } = ProtocolSettings.Default.SessionLifetime;
+        public TimeSpan Lifetime { get; init; } = ProtocolOptions.Default.SessionLifetime;
 
         /// <summary>Returns the id of the session, if this is the entry at an index.</summary>
         internal SessionId GetSessionId(LogIndex index) => SessionId.Create(Request.Session.PartNumber, index);

@@ -94,5 +94,5 @@ public sealed record SnapshotPolicy
             (TrailingEntries < 0, DescribeProblem(nameof(TrailingEntries), TrailingEntries, "at least 0")));
 
     private static string DescribeProblem<T>(string name, T value, string expected) =>
-        TextFormat.Invariant($"{nameof(ProtocolSettings.Snapshots)}.{name} is {value}: it must be {expected}");
+        TextFormat.Invariant($"{nameof(ProtocolOptions.Snapshots)}.{name} is {value}: it must be {expected}");
 }

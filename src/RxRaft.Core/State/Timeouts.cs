@@ -1,10 +1,10 @@
 namespace RxRaft;
 
 /// <summary>The settings on which the nodes of a cluster must agree, because leases and elections depend on them.</summary>
-/// <param name="MinElectionTimeout">See <see cref="ProtocolSettings.MinElectionTimeout"/>.</param>
-/// <param name="MaxElectionTimeout">See <see cref="ProtocolSettings.MaxElectionTimeout"/>.</param>
-/// <param name="HeartbeatInterval">See <see cref="ProtocolSettings.HeartbeatInterval"/>.</param>
-/// <param name="ClockDriftBound">See <see cref="ProtocolSettings.ClockDriftBound"/>.</param>
+/// <param name="MinElectionTimeout">See <see cref="ProtocolOptions.MinElectionTimeout"/>.</param>
+/// <param name="MaxElectionTimeout">See <see cref="ProtocolOptions.MaxElectionTimeout"/>.</param>
+/// <param name="HeartbeatInterval">See <see cref="ProtocolOptions.HeartbeatInterval"/>.</param>
+/// <param name="ClockDriftBound">See <see cref="ProtocolOptions.ClockDriftBound"/>.</param>
 /// <remarks>§6.4.1.</remarks>
 public readonly record struct Timeouts(
     TimeSpan MinElectionTimeout, TimeSpan MaxElectionTimeout, TimeSpan HeartbeatInterval, double ClockDriftBound)
@@ -15,11 +15,11 @@ public readonly record struct Timeouts(
         + TextFormat.Invariant($"heartbeat {TextFormat.Milliseconds(HeartbeatInterval)}, clock drift {ClockDriftBound}");
 
     /// <summary>Returns the timeouts of some settings.</summary>
-    internal static Timeouts From(ProtocolSettings settings) =>
+    internal static Timeouts From(ProtocolOptions settings) =>
         new(settings.MinElectionTimeout, settings.MaxElectionTimeout, settings.HeartbeatInterval, settings.ClockDriftBound);
 
     /// <summary>Returns the settings with these timeouts.</summary>
-    internal ProtocolSettings ApplyTo(ProtocolSettings settings) => settings with
+    internal ProtocolOptions ApplyTo(ProtocolOptions settings) => settings with
     {
         MinElectionTimeout = MinElectionTimeout,
         MaxElectionTimeout = MaxElectionTimeout,

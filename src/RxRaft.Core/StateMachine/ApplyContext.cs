@@ -14,7 +14,7 @@ namespace RxRaft;
 public readonly record struct ApplyContext(int FeatureLevel, TimeSpan ElapsedTime, LogIndex Index)
 {
     /// <summary>The term of the command's entry. Together with the index, in this order, it can serve as a fencing token.</summary>
-    /// <remarks>It grows also after a restore, a recovery or a wipe of all voters: see <see cref="ProtocolSettings.MinTerm"/>.</remarks>
+    /// <remarks>It grows also after a restore, a recovery or a wipe of all voters: see <see cref="ProtocolOptions.MinTerm"/>.</remarks>
     public Term Term { get; init; }
 
     /// <summary>The date at which the leader appended the command, in UTC and in whole milliseconds. For calendar deadlines.</summary>

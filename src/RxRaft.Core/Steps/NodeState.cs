@@ -28,7 +28,7 @@ namespace RxRaft.Protocol;
 /// <param name="Compaction">The snapshots that are being taken or received.</param>
 /// <param name="ForwardedRequests">The pending requests of this node's clients that need the leader.</param>
 /// <param name="Randomness">The random number generator, mainly for election timeouts.</param>
-/// <param name="Settings">The operator's settings, with the timeouts that the cluster has agreed on.</param>
+/// <param name="Options">The operator's settings, with the timeouts that the cluster has agreed on.</param>
 /// <param name="Identity">The node's cluster, disk and peers.</param>
 [Experimental("RXRAFT001")]
 public sealed record NodeState(
@@ -50,7 +50,7 @@ public sealed record NodeState(
     CompactionState Compaction,
     ForwardedRequests ForwardedRequests,
     Randomness Randomness,
-    ProtocolSettings Settings,
+    ProtocolOptions Options,
     IdentityState Identity)
 {
     /// <summary>The results of comparing the state machine's state with those of the other members.</summary>
@@ -193,7 +193,7 @@ public sealed record NodeState(
     /// campaign. The lease ends earlier, before any follower may vote in an ordinary election.
     /// </remarks>
     internal MonotonicTime GetQuorumDeadline(Role.Leader leader) =>
-        MonotonicTime.Max(leader.LastQuorumContact, leader.LastQuorumProgress) + Settings.MaxElectionTimeout;
+        MonotonicTime.Max(leader.LastQuorumContact, leader.LastQuorumProgress) + Options.MaxElectionTimeout;
 
     /// <summary>
     /// Whether <see cref="GetQuorumDeadline"/> has passed. Always false for a leader that alone is a quorum, even if its timer
@@ -213,7 +213,7 @@ public sealed record NodeState(
     internal bool WithholdsVote => Role is Role.Leader || Now < WithholdingEnd;
 
     /// <summary>When no lease relies on the node's last contact with a leader any more.</summary>
-    internal MonotonicTime WithholdingEnd => MonotonicTime.Max(LastLeaderContact + Settings.MinElectionTimeout, Identity.PromiseEnd);
+    internal MonotonicTime WithholdingEnd => MonotonicTime.Max(LastLeaderContact + Options.MinElectionTimeout, Identity.PromiseEnd);
 
     /// <summary>
     /// Whether the request belongs to a leadership transfer that the leader has not aborted. If so, the node may vote although
@@ -237,7 +237,7 @@ public sealed record NodeState(
     /// Whether the node started less than the minimum election timeout ago. A leader may then still hold a lease that depends on
     /// a reply from before the start.
     /// </summary>
-    internal bool HasJustStarted => Now < MonotonicTime.Zero + Settings.MinElectionTimeout || Now < Identity.PromiseEnd;
+    internal bool HasJustStarted => Now < MonotonicTime.Zero + Options.MinElectionTimeout || Now < Identity.PromiseEnd;
 
     /// <summary>
     /// Whether the node has received no message from a leader since it started. <see cref="LastLeaderContact"/> is then the
@@ -246,7 +246,7 @@ public sealed record NodeState(
     internal bool HasNoLeaderContact => LastLeaderContact == MonotonicTime.Zero;
 
     /// <summary>How long the node waits for something that needs a write here and then at another node.</summary>
-    internal TimeSpan WriteRoundTimeout => Settings.MaxElectionTimeout + Storage.Allowance;
+    internal TimeSpan WriteRoundTimeout => Options.MaxElectionTimeout + Storage.Allowance;
 
     /// <summary>
     /// The time after which a storage that completes none of its writes counts as stopped: ten times the maximum election timeout, and at
@@ -254,7 +254,7 @@ public sealed record NodeState(
     /// </summary>
     /// <remarks>An fsync on a busy disk may take a second. A change of leader would not make it faster.</remarks>
     internal TimeSpan StorageStallTimeout =>
-        TimeSpan.FromTicks(Math.Max(TimeSpan.TicksPerSecond * 3, 10 * Settings.MaxElectionTimeout.Ticks)) + Storage.Allowance;
+        TimeSpan.FromTicks(Math.Max(TimeSpan.TicksPerSecond * 3, 10 * Options.MaxElectionTimeout.Ticks)) + Storage.Allowance;
 
     /// <summary>Restarts the election timeout with a random duration (§3.4).</summary>
     /// <param name="writeTime">For a node that has just voted: the time of the writes that the election needs.</param>
@@ -269,14 +269,14 @@ public sealed record NodeState(
     /// </summary>
     internal (MonotonicTime Deadline, Randomness Next) DrawElectionDeadline()
     {
-        var (timeout, next) = Randomness.NextBetween(Settings.MinElectionTimeout, Settings.MaxElectionTimeout);
+        var (timeout, next) = Randomness.NextBetween(Options.MinElectionTimeout, Options.MaxElectionTimeout);
 
         // A candidate votes for itself, so it has to keep its promise, too.
-        return (MonotonicTime.Max(Now + timeout, Identity.PromiseEnd + (timeout - Settings.MinElectionTimeout)), next);
+        return (MonotonicTime.Max(Now + timeout, Identity.PromiseEnd + (timeout - Options.MinElectionTimeout)), next);
     }
 
     private TimeSpan GetLeaseDuration(Role.Leader leader) =>
-        leader.LastQuorumContact <= Identity.TimeoutChange.At ? Identity.TimeoutChange.LeaseDuration : Settings.LeaseDuration;
+        leader.LastQuorumContact <= Identity.TimeoutChange.At ? Identity.TimeoutChange.LeaseDuration : Options.LeaseDuration;
 
     private bool IsVoterIn(ClusterConfiguration configuration) =>
         configuration.IsVoter(Self) && !configuration.Metadata.HasOtherDisk(Self, Identity.Info.Disk);

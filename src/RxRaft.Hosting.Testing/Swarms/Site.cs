@@ -17,7 +17,7 @@ internal sealed class Site : IDisposable
             CreateHosts = cluster => new SimulatedHosts(cluster, RegisterNode, failOnExceptions: false, production?.Network),
             CustomizeNode = StartTermsAtDate,
             Storage = StorageFaults.None with { CanFillUp = true },
-            MaxClockDrift = ProtocolSettings.Default.ClockDriftBound,
+            MaxClockDrift = ProtocolOptions.Default.ClockDriftBound,
         };
         Cluster = new(options, production?.Cluster.Scheduler ?? new HistoricalScheduler(FirstDay));
         Story = new(() => Cluster.Now, trace);
@@ -53,7 +53,7 @@ internal sealed class Site : IDisposable
     /// <summary>By which factor the application has made the election timeouts longer; at least 1.</summary>
     public double Slowness { get; private set; } = 1;
 
-    public bool HasFeatureLevelLimit => Members.Exists(node => node.RunningNode?.State.Settings.FeatureLevelLimit is not null);
+    public bool HasFeatureLevelLimit => Members.Exists(node => node.RunningNode?.State.Options.FeatureLevelLimit is not null);
 
     public ClientNetwork Network => SimulatedHosts.Of(Cluster).Network;
 
@@ -74,7 +74,7 @@ internal sealed class Site : IDisposable
         var options = SimulatedClusterOptions.Create(count, swarm.Seed) with
         {
             NewMembers = hasSpareNode ? [new((ulong)count + 1)] : [],
-            ChecksDeterminism = swarm.Seed % 8 == 1 && !mayDiverge,        // it takes longer than all the rest
+            CheckDeterminism = swarm.Seed % 8 == 1 && !mayDiverge,        // it takes longer than all the rest
         };
         return new(swarm, options, production: null, trace);
     }
@@ -82,7 +82,7 @@ internal sealed class Site : IDisposable
     /// <summary>Creates a cluster of one node, in the same network and the same virtual time as this one.</summary>
     /// <param name="swarm">Has other fakes than this site.</param>
     public Site CreateStaging(Swarm swarm, ulong seed) =>
-        new(swarm, SimulatedClusterOptions.Create(nodes: 1, seed) with { ChecksDeterminism = false }, this, trace: null);
+        new(swarm, SimulatedClusterOptions.Create(nodes: 1, seed) with { CheckDeterminism = false }, this, trace: null);
 
     public bool Has(Trouble trouble) => Incidents.Exists(incident => incident.IsActive && incident.Trouble == trouble);
 
@@ -106,7 +106,7 @@ internal sealed class Site : IDisposable
 
     /// <summary>As on a real node. Fencing tokens after a restore depend on it, and so do those of two clusters.</summary>
     private static RaftNodeOptions StartTermsAtDate(RaftNodeOptions node) =>
-        node with { Settings = node.Settings with { MinTerm = node.Settings.MinTerm ?? 1 } };
+        node with { Protocol = node.Protocol with { MinTerm = node.Protocol.MinTerm ?? 1 } };
 
     private void OnError(SimulationEvent.Logged line, Exception error)
     {
@@ -118,7 +118,7 @@ internal sealed class Site : IDisposable
     private void OnElected(SimulationEvent.Stepped step)
     {
         Elections.Add((Find($"{step.Node}"), step.At));
-        Slowness = Math.Max(1, step.StateBefore.Settings.MaxElectionTimeout / ProtocolSettings.Default.MaxElectionTimeout);
+        Slowness = Math.Max(1, step.StateBefore.Options.MaxElectionTimeout / ProtocolOptions.Default.MaxElectionTimeout);
     }
 
     private void OnEvent(SimulationEvent happened)

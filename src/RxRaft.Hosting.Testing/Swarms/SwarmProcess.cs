@@ -128,7 +128,7 @@ public sealed class SwarmProcess
         // These logs contain durations in real time, which a seed does not repeat.
         services.AddLogging(logging => logging.AddFilter<SimulatedLog>("Microsoft.Extensions.Diagnostics.HealthChecks", LogLevel.None));
         if (FeatureLevelLimit is { } limit)
-            services.PostConfigure<RaftOptions>(options => options.Settings = options.Settings with { FeatureLevelLimit = limit });
+            services.PostConfigure<RaftOptions>(options => options.Protocol = options.Protocol with { FeatureLevelLimit = limit });
     }
 
     /// <summary>Tests a condition with each value of <see cref="HasNextRelease"/>, because not every seed has an upgrade.</summary>

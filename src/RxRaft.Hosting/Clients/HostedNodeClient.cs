@@ -34,8 +34,8 @@ internal sealed class HostedNodeClient<TState, TCommand, TResult>(
     public IAsyncEnumerable<TResult> ProposeInOrder(IAsyncEnumerable<TCommand> commands) =>
         RunStream(node => node.ProposeInOrder(commands));
 
-    public IAsyncEnumerable<TResult> ProposeStream(string name, Func<long, IAsyncEnumerable<TCommand>> getRemaining) =>
-        RunStream(node => node.ProposeStream(name, getRemaining));
+    public IAsyncEnumerable<TResult> ProposeResumable(string name, Func<long, IAsyncEnumerable<TCommand>> getRemaining) =>
+        RunStream(node => node.ProposeResumable(name, getRemaining));
 
     public async Task ForgetStreamAsync(string name, CancellationToken cancellationToken = default)
     {
@@ -57,13 +57,13 @@ internal sealed class HostedNodeClient<TState, TCommand, TResult>(
     public IObservable<(LogIndex Index, T Result)> Observe<TArgument, T>(RaftQuery<TState, TArgument, T> query, TArgument argument) =>
         Defer(node => node.Observe(query, argument));
 
-    public IObservable<FeedItem<TState, TCommand, TResult>> Changes(FeedPosition? after = null, bool allowReset = true) =>
-        Defer(node => node.Changes(after, allowReset));
+    public IObservable<FeedItem<TState, TCommand, TResult>> ObserveChanges(FeedPosition? after = null, bool allowReset = true) =>
+        Defer(node => node.ObserveChanges(after, allowReset));
 
-    public IObservable<FeedItem<TState, TCommand, TResult>> Changes<TArgument>(
+    public IObservable<FeedItem<TState, TCommand, TResult>> ObserveChanges<TArgument>(
         FeedFilter<TState, TCommand, TResult, TArgument> filter, TArgument argument, FeedPosition? after = null,
         bool allowReset = true) =>
-        Defer(node => node.Changes(filter, argument, after, allowReset));
+        Defer(node => node.ObserveChanges(filter, argument, after, allowReset));
 
     public IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> ReadChangesAsync(
         FeedPosition? after = null, bool allowReset = true, CancellationToken cancellationToken = default) =>

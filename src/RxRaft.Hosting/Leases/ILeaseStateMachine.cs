@@ -1,9 +1,12 @@
+using System.Diagnostics.CodeAnalysis;
+
 namespace RxRaft.Hosting;
 
 /// <summary>The state machine of a part in which something lasts only while a process lives. Add it with <c>AddLeasePart</c>.</summary>
 /// <typeparam name="TState">Contains a <see cref="LeaseTable"/>.</typeparam>
 /// <typeparam name="TCommand">One of them carries a <see cref="LeaseCommand"/> to <see cref="LeaseTable.Apply"/>.</typeparam>
 /// <typeparam name="TResult">The result of that command carries the <see cref="LeaseResult"/>.</typeparam>
+[Experimental("RXRAFT002")]
 public interface ILeaseStateMachine<TState, TCommand, TResult> : IStateMachine<TState, TCommand, TResult>
 {
     /// <summary>How often holders renew, from 3 to 100. With more, they outlast longer outages. By default 3.</summary>

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Serialization;
 
 namespace RxRaft.Hosting;
@@ -5,6 +6,7 @@ namespace RxRaft.Hosting;
 /// <summary>A command for a <see cref="LeaseTable"/>. RxRaft creates it; a state machine passes it on. Serialize it as JSON.</summary>
 [JsonDerivedType(typeof(Renew), "renew"), JsonDerivedType(typeof(SetDeadlines), "deadlines"), JsonDerivedType(typeof(Expire), "expire")]
 [JsonDerivedType(typeof(Revoke), "revoke")]
+[Experimental("RXRAFT002")]
 public abstract record LeaseCommand
 {
     private LeaseCommand() { }
@@ -24,6 +26,7 @@ public abstract record LeaseCommand
 }
 
 /// <summary>The result of a <see cref="LeaseCommand"/>. A state machine passes it on. Serialize it as JSON.</summary>
+[Experimental("RXRAFT002")]
 public sealed record LeaseResult
 {
     internal static readonly LeaseResult Done = new();

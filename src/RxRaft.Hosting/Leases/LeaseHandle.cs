@@ -1,9 +1,11 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Threading;
 using System.Threading.Tasks;
 
 namespace RxRaft.Hosting;
 
 /// <summary>One lease of a <see cref="LeaseKeeper"/>. Thread-safe. Calls after its end do nothing.</summary>
+[Experimental("RXRAFT002")]
 public sealed class LeaseHandle : IDisposable
 {
     private readonly LeaseKeeper keeper;

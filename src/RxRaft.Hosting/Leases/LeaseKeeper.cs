@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Generic;
+using System.Diagnostics.CodeAnalysis;
 using System.Linq;
 using System.Reactive.Concurrency;
 using System.Threading;
@@ -9,6 +10,7 @@ namespace RxRaft.Hosting;
 
 /// <summary>Renews the leases that a process has in one part, and reports a loss before the cluster ends the lease. Thread-safe.</summary>
 /// <remarks>After <c>AddLeasePart</c>, inject it with the name of the part as the key. It does not need the thread pool.</remarks>
+[Experimental("RXRAFT002")]
 public sealed class LeaseKeeper : IDisposable
 {
     private const string RefusedText = "the cluster has ended it, an operator has revoked it, or a backup was restored";

@@ -15,11 +15,11 @@ public sealed record LeaseOptions
 
     /// <summary>By how much the clock of this process may run slower than those of the nodes. 0.01 to 0.5. Default: 0.05.</summary>
     /// <exception cref="ArgumentException">The value is out of range.</exception>
-    /// <remarks>In the process of a node, its <see cref="ProtocolSettings.ClockDriftBound"/> counts if that is higher.</remarks>
+    /// <remarks>In the process of a node, its <see cref="ProtocolOptions.ClockDriftBound"/> counts if that is higher.</remarks>
     public double ClockDriftBound
     {
         get;
         init => field = value is >= 0.01 and <= 0.5 ? value : throw new ArgumentException(
             TextFormat.Invariant($"ClockDriftBound is {value}: set it to between 0.01 and 0.5"));
-    } = ProtocolSettings.Default.ClockDriftBound;
+    } = ProtocolOptions.Default.ClockDriftBound;
 }

@@ -1,5 +1,6 @@
 using System.Collections.Generic;
 using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
 using System.Linq;
 using System.Text.Json.Serialization;
 
@@ -10,6 +11,7 @@ namespace RxRaft.Hosting;
 /// Begin each command with <see cref="Advance"/> or <see cref="Apply"/>, and call <see cref="GetNextTimer"/> and <see cref="ApplyRestore"/>
 /// from the methods with these names. Leases: Gray and Cheriton, 1989. Fencing tokens: the sequencers of Chubby, Burrows 2006, §2.4.
 /// </remarks>
+[Experimental("RXRAFT002")]
 public sealed record LeaseTable
 {
     /// <summary>

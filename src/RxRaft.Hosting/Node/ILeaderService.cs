@@ -13,11 +13,11 @@ public interface ILeaderService
     /// <param name="leadership">
     /// This node and its term. The term is a fencing token: if an external store rejects tokens lower than the highest one it has
     /// seen, a former leader cannot do harm even if the service ignores its cancellation. Terms need 64 bits; for terms after a loss of
-    /// all data, see <see cref="ProtocolSettings.MinTerm"/>.
+    /// all data, see <see cref="ProtocolOptions.MinTerm"/>.
     /// </param>
     /// <param name="leadershipLost">
     /// Cancelled before the service starts on another node, provided that clocks drift at most by
-    /// <see cref="ProtocolSettings.ClockDriftBound"/>, and when the host stops.
+    /// <see cref="ProtocolOptions.ClockDriftBound"/>, and when the host stops.
     /// </param>
     /// <returns>
     /// If the task completes, the service does not run again in this term. If it fails, the error is logged and the service runs

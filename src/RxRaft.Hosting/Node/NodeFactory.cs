@@ -54,10 +54,10 @@ internal sealed class NodeFactory(
                 InitialConfiguration          = resolved.InitialConfiguration.IfNoneUnsafe((ClusterConfiguration?)null),
                 Transport                     = resources.Transport,
                 Storage                       = storage,
-                Settings                      = resolved.Settings,
+                Protocol                      = resolved.Protocol,
                 RequestTimeout                = resolved.RequestTimeout,
                 Journal                       = resources.Journal,
-                ChecksDeterminism             = options.ChecksDeterminism ?? hostEnvironment?.IsDevelopment() ?? false,
+                CheckDeterminism             = options.CheckDeterminism ?? hostEnvironment?.IsDevelopment() ?? false,
                 Host                          = hooks,
             });
             outboxes.Start(node, options, environment.Time);

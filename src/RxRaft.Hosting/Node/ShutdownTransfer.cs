@@ -52,7 +52,7 @@ internal sealed class ShutdownTransfer(
     /// not elect another leader.
     /// </returns>
     internal static Option<NodeId> SelectTarget(NodeState state, Set<Ascending<NodeId>, NodeId> tried) =>
-        state.Role is Role.Leader leader && state.Now - leader.LastQuorumContact < state.Settings.MinElectionTimeout
+        state.Role is Role.Leader leader && state.Now - leader.LastQuorumContact < state.Options.MinElectionTimeout
             ? toSeq(leader.Followers.AsEnumerable()
                 .Where(follower => follower.Value is not FollowerProgress.Excluded
                     && state.Configuration.IsVoter(follower.Key) && !tried.Contains(follower.Key))
@@ -67,7 +67,7 @@ internal sealed class ShutdownTransfer(
     /// <summary>A voter that has just failed is not unavailable yet. Its priority must not make the shutdown wait for it.</summary>
     private static bool IsKeepingUp(NodeState state, Role.Leader leader, NodeId voter) =>
         !state.Availability.Unavailable.Exists(unavailable => unavailable.Node == voter)
-        && leader.Health.Find(voter).ForAll(health => state.Now - health.LastAnswer < 3 * state.Settings.HeartbeatInterval);
+        && leader.Health.Find(voter).ForAll(health => state.Now - health.LastAnswer < 3 * state.Options.HeartbeatInterval);
 
     /// <summary>The leader may have begun a transfer by itself. It rejects others until that one has ended.</summary>
     private async Task WaitForPendingTransferAsync(CancellationToken cancellationToken)

@@ -8,7 +8,7 @@ public static class StartedNodeExtensions
     /// <summary>Waits until the node has started, and then runs work with <see cref="RaftNode.WhileLeader"/>.</summary>
     /// <param name="startedNode">Emits the node.</param>
     /// <param name="work">
-    /// Gets the term, which is a fencing token (see <see cref="ProtocolSettings.MinTerm"/>), and returns the work. Called outside the node,
+    /// Gets the term, which is a fencing token (see <see cref="ProtocolOptions.MinTerm"/>), and returns the work. Called outside the node,
     /// for each lease.
     /// </param>
     /// <exception cref="ArgumentNullException">An argument is null.</exception>

@@ -3,18 +3,18 @@ using System.Linq;
 
 namespace RxRaft.Hosting;
 
-/// <summary>Creates <see cref="RaftStatus.Clients"/>. The list is bounded, because clients choose what they report.</summary>
+/// <summary>Creates <see cref="ClusterStatus.Clients"/>. The list is bounded, because clients choose what they report.</summary>
 internal static class ClientStatuses
 {
     private const int MaxCount = 32;
     private const string Any = "*";
 
     /// <summary>Describes the clients of one node.</summary>
-    public static IReadOnlyList<RaftClientStatus> Describe(ClientAdmission clients) => Limit(
+    public static IReadOnlyList<ClientStatus> Describe(ClientAdmission clients) => Limit(
         from pair in clients.CountVersions()
         from part in GetParts(pair.Key)
         let client = pair.Key with { MinFeatureLevel = part.MinFeatureLevel, MaxFeatureLevel = part.MaxFeatureLevel }
-        select new RaftClientStatus(
+        select new ClientStatus(
             client.Application, client.ApplicationVersion, client.LibraryVersion, client.MinFeatureLevel, client.MaxFeatureLevel,
             Count: pair.Value)
         {
@@ -23,7 +23,7 @@ internal static class ClientStatuses
         });
 
     /// <summary>Combines the clients of all nodes. A sum would count each client once for each node.</summary>
-    public static IReadOnlyList<RaftClientStatus> Combine(IEnumerable<RaftClientStatus> ofAllNodes) => Limit(
+    public static IReadOnlyList<ClientStatus> Combine(IEnumerable<ClientStatus> ofAllNodes) => Limit(
         from client in ofAllNodes
         group client by client with { Count = 0, Problem = null } into same
         select same.Key with { Count = same.Max(client => client.Count), Problem = FindProblem(same) });
@@ -33,7 +33,7 @@ internal static class ClientStatuses
         : client.Parts.Prepend(new(PartLevel.Main, client.MinFeatureLevel, client.MaxFeatureLevel));
 
     /// <remarks>The oldest clients stay visible, because they decide whether the feature level may rise.</remarks>
-    private static List<RaftClientStatus> Limit(IEnumerable<RaftClientStatus> clients)
+    private static List<ClientStatus> Limit(IEnumerable<ClientStatus> clients)
     {
         var sorted = clients.OrderBy(client => client.Application == Any).ThenBy(client => client.MaxFeatureLevel)
             .ThenBy(client => client.Application, StringComparer.Ordinal)
@@ -43,12 +43,12 @@ internal static class ClientStatuses
         if (sorted.Count <= MaxCount) return sorted;
 
         var rest = sorted[(MaxCount - 1)..];
-        var combined = new RaftClientStatus(
+        var combined = new ClientStatus(
             Any, Any, Any, rest.Min(client => client.MinFeatureLevel), rest.Min(client => client.MaxFeatureLevel),
             rest.Sum(client => client.Count));
         return [.. sorted[..(MaxCount - 1)], combined with { Problem = FindProblem(rest) }];
     }
 
-    private static string? FindProblem(IEnumerable<RaftClientStatus> clients) =>
+    private static string? FindProblem(IEnumerable<ClientStatus> clients) =>
         clients.Select(client => client.Problem).FirstOrDefault(problem => problem is not null);
 }

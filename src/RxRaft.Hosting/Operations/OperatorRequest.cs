@@ -37,7 +37,7 @@ internal sealed record OperatorRequest(
 /// <param name="History">The sender's history, if it was requested.</param>
 /// <param name="Cause">The cause, if the leader has rejected the request.</param>
 internal sealed record OperatorReply(
-    RaftOperationFailure? Failure = null, string? Message = null, RaftStatus? Status = null, HistoryReport? History = null,
+    RaftOperationFailure? Failure = null, string? Message = null, ClusterStatus? Status = null, HistoryReport? History = null,
     RejectionCause? Cause = null)
 {
     /// <summary>Comes with the status, if the sender has a leader.</summary>

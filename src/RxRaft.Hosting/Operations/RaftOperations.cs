@@ -30,7 +30,7 @@ public sealed class RaftOperations
 
     /// <summary>Describes this node and all members. Needs no leader, and waits at most a second for the other nodes.</summary>
     /// <exception cref="RaftOperationException">The node has not started.</exception>
-    public async Task<RaftStatus> GetStatusAsync(CancellationToken cancellationToken = default) =>
+    public async Task<ClusterStatus> GetStatusAsync(CancellationToken cancellationToken = default) =>
         await Handler.Status.CollectAsync(cancellationToken).ConfigureAwait(false);
 
     /// <summary>Checks that the cluster would keep working if a node stopped now. Asks all members, and changes nothing.</summary>
@@ -91,7 +91,7 @@ public sealed class RaftOperations
         ExecuteAtLeaderAsync(new(OperatorRequest.ConfirmRestore), cancellationToken);
 
     /// <summary>
-    /// Activates the feature levels and parts that <see cref="ProtocolSettings.FeatureLevelLimit"/> holds back, without a restart.
+    /// Activates the feature levels and parts that <see cref="ProtocolOptions.FeatureLevelLimit"/> holds back, without a restart.
     /// <b>The previous release cannot run after that.</b> The limit stays, and holds the next release.
     /// </summary>
     /// <exception cref="RaftOperationException">
@@ -232,7 +232,7 @@ public sealed class RaftOperations
         if (request.Node == 0) throw new RaftOperationException(RaftOperationFailure.Invalid, "The id is 0: ids of nodes start at 1");
         if (request.Address is { } address) request = request with { Address = NormalizeAddress(address) };
 
-        var (start, maxWait) = (host.Time.GetTimestamp(), 2 * Node.State.Settings.MaxElectionTimeout);
+        var (start, maxWait) = (host.Time.GetTimestamp(), 2 * Node.State.Options.MaxElectionTimeout);
         var reply = await TryAtLeaderAsync(request, cancellationToken).ConfigureAwait(false);
         while (reply.Failure == RaftOperationFailure.Unavailable && host.Time.GetElapsedTime(start) < maxWait)
         {

@@ -21,7 +21,7 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
     public static string DescribeStopped(NodeId node) => $"{node} has stopped: see its log";
 
     /// <summary>Asks all peers for their status.</summary>
-    public async Task<RaftStatus> CollectAsync(CancellationToken cancellationToken) =>
+    public async Task<ClusterStatus> CollectAsync(CancellationToken cancellationToken) =>
         Combine(await AskAllAsync(new(OperatorRequest.Status), cancellationToken).ConfigureAwait(false));
 
     /// <summary>Asks all peers whether they are available.</summary>
@@ -30,7 +30,7 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
         AvailabilityReport.Combine(await AskAllAsync(new(OperatorRequest.Status), cancellationToken).ConfigureAwait(false));
 
     /// <summary>Asks all peers for their status and their history.</summary>
-    public async Task<(RaftStatus Status, ClusterHistory History)> CollectWithHistoryAsync(CancellationToken cancellationToken)
+    public async Task<(ClusterStatus Status, ClusterHistory History)> CollectWithHistoryAsync(CancellationToken cancellationToken)
     {
         var replies = await AskAllAsync(new(OperatorRequest.Status, WithHistory: true), cancellationToken).ConfigureAwait(false);
         var histories = replies.All.Select(reply => reply.History).OfType<HistoryReport>();
@@ -38,7 +38,7 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
     }
 
     /// <returns>Null if the peer does not answer in time.</returns>
-    public async Task<RaftStatus?> RequestReportAsync(NodeId peer, CancellationToken cancellationToken) =>
+    public async Task<ClusterStatus?> RequestReportAsync(NodeId peer, CancellationToken cancellationToken) =>
         (await AskAsync(peer, new(OperatorRequest.Status), cancellationToken).ConfigureAwait(false)).Reply?.Status;
 
     /// <summary>Answers a request for the status.</summary>
@@ -56,11 +56,11 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
         var ofCluster = answers.Select(answer => answer.Reply).OfType<OperatorReply>()
             .Where(reply => reply.Status is { } report && !AreOfDifferentClusters(own.Status!.Node, report.Node));
         var late = NodeSet.From(answers.Where(answer => answer.IsLate).Select(answer => answer.Peer));
-        return new([own, .. ofCluster], late, ShownState.Settings.MaxElectionTimeout);
+        return new([own, .. ofCluster], late, ShownState.Options.MaxElectionTimeout);
     }
 
     /// <remarks>The members come from the leader, because only it knows their lag.</remarks>
-    private static RaftStatus Combine(StatusReplies replies)
+    private static ClusterStatus Combine(StatusReplies replies)
     {
         var reports = replies.All.Select(reply => reply.Status!).ToList();
         var best = replies.Best;
@@ -96,7 +96,7 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
     }
 
     /// <summary>Returns what this node knows without asking.</summary>
-    public RaftStatus GetOwnReport()
+    public ClusterStatus GetOwnReport()
     {
         var state = ShownState;
         var metadata = state.Configuration.Metadata;
@@ -111,12 +111,12 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
     }
 
     /// <remarks>The handshake does not exclude that: a node that was blank then may have joined another cluster since.</remarks>
-    private static bool AreOfDifferentClusters(RaftNodeStatus own, RaftNodeStatus other) =>
+    private static bool AreOfDifferentClusters(NodeReport own, NodeReport other) =>
         own.ClusterIdentity != other.ClusterIdentity && HasJoined(own) && HasJoined(other);
 
-    private static bool HasJoined(RaftNodeStatus node) => node.LastIndex > 0 && node.ClusterIdentity != $"{ClusterIdentity.None}";
+    private static bool HasJoined(NodeReport node) => node.LastIndex > 0 && node.ClusterIdentity != $"{ClusterIdentity.None}";
 
-    private RaftMemberStatus DescribeMember(NodeState state, NodeId member)
+    private MemberStatus DescribeMember(NodeState state, NodeId member)
     {
         var commit = state.CommitIndex.Value;
         var match = (state.Role as Role.Leader)?.Followers.Find(member).Match(progress => progress.MatchIndex.Value, commit);
@@ -126,12 +126,12 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
             member == state.Self ? 0 : Peers.GetSilence(member)?.TotalSeconds, Node: null);
     }
 
-    private RaftNodeStatus DescribeNode(NodeState state) => new()
+    private NodeReport DescribeNode(NodeState state) => new()
     {
         Id = state.Self.Value,
         Role = state.Role.Name,
         CanVote = state.IsVoter,
-        LeaderPriority = state.Settings.LeaderPriority,
+        LeaderPriority = state.Options.LeaderPriority,
         IsChosenLeader = state.Role is Role.Leader && state.Preference.IsChosen,
         ClusterIdentity = $"{state.Identity.Info.Cluster}",
         DiskId = $"{state.Identity.Info.Disk}",
@@ -146,7 +146,7 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
         SnapshotFeatureLevel = Math.Max(1, state.Snapshot.Configuration.Metadata.FeatureLevel),
         DiskLatencySeconds = running.Storage.Latency.TotalSeconds,
         MaxFeatureLevel = state.Identity.Info.GetMaxFeatureLevel(PartLevel.Main),
-        Parts = state.Identity.Info.Parts.Where(part => part.Name != PartLevel.Main).Select(part => new RaftPartStatus(
+        Parts = state.Identity.Info.Parts.Where(part => part.Name != PartLevel.Main).Select(part => new PartStatus(
             part.Name, state.Configuration.Metadata.GetFeatureLevel(part.Name),
             Math.Max(1, state.Snapshot.Configuration.Metadata.GetFeatureLevel(part.Name)), part.MaxFeatureLevel)).ToValueList(),
         Version = ProgramVersion.OfLibrary,

@@ -20,6 +20,6 @@ internal sealed record StatusReplies(OperatorReply[] All, Set<Ascending<NodeId>,
     public bool IsRunning(NodeId node) => All.SelectMany(reply => reply.Status!.Members)
         .Any(member => member.Id == node.Value && member.LastContactSeconds < MaxSilence.TotalSeconds);
 
-    /// <inheritdoc cref="RaftMemberStatus.IsSlow"/>
+    /// <inheritdoc cref="MemberStatus.IsSlow"/>
     public bool IsSlow(NodeId node) => Late.Contains(node) && IsRunning(node);
 }

@@ -12,7 +12,7 @@ namespace RxRaft.Hosting;
 /// </remarks>
 public sealed class RaftOptions
 {
-    /// <summary>Name of the cluster, the same on every node; see <see cref="ClusterId"/>. Required.</summary>
+    /// <summary>Name of the cluster, the same on every node; see <see cref="ClusterName"/>. Required.</summary>
     public string Cluster { get; set; } = "";
 
     /// <summary>Id of this node, unique in the cluster. Set either this or <see cref="IdFromHostName"/>.</summary>
@@ -70,17 +70,17 @@ public sealed class RaftOptions
     /// <summary>Limits and timeouts of the connections between the nodes.</summary>
     public TcpConnectionOptions Transport { get; set; } = new();
 
-    /// <summary>The timeouts and limits of the algorithm; by default those of <see cref="ProtocolSettings.Default"/>.</summary>
+    /// <summary>The timeouts and limits of the algorithm; by default those of <see cref="ProtocolOptions.Default"/>.</summary>
     /// <remarks>
     /// The methods of RxRaft that take a configuration section read these settings from the section itself, as <c>MinElectionTimeout</c>
     /// or <c>Limits:MaxCommandBytes</c>. There, <c>MinElectionTimeout</c> alone works like
-    /// <see cref="ProtocolSettings.WithElectionTimeout"/>. If you bind a section yourself, their names begin with <c>Settings:</c>.
+    /// <see cref="ProtocolOptions.WithElectionTimeout"/>. If you bind a section yourself, their names begin with <c>Protocol:</c>.
     /// </remarks>
-    public ProtocolSettings Settings
+    public ProtocolOptions Protocol
     {
         get;
         set => field = StrictOptionsBinder.CopyForBinding(value ?? throw new ArgumentNullException(nameof(value)));
-    } = StrictOptionsBinder.CopyForBinding(ProtocolSettings.Default);
+    } = StrictOptionsBinder.CopyForBinding(ProtocolOptions.Default);
 
     /// <summary>
     /// Time after which a proposal or read ends with an unknown outcome that names the cause. By default 10 s. 0 turns it off.
@@ -91,7 +91,7 @@ public sealed class RaftOptions
     /// Whether the node checks that its state machine is deterministic, by applying commands several times. By default
     /// null, which means only in the host's environment Development.
     /// </summary>
-    public bool? ChecksDeterminism { get; set; }
+    public bool? CheckDeterminism { get; set; }
 
     /// <summary>
     /// Whether a leader transfers leadership before it stops with its host. By default on. Turn it off if all nodes stop at the same

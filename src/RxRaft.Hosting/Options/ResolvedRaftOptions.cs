@@ -8,22 +8,22 @@ namespace RxRaft.Hosting;
 /// <summary>Validated options, converted to the types of the node and its transport.</summary>
 /// <param name="InitialConfiguration">The listed members; none for a node that waits until an operator adds it.</param>
 internal sealed record ResolvedRaftOptions(
-    TcpTransportOptions Transport, Option<ClusterConfiguration> InitialConfiguration, ProtocolSettings Settings,
+    TcpTransportOptions Transport, Option<ClusterConfiguration> InitialConfiguration, ProtocolOptions Protocol,
     TimeSpan? RequestTimeout)
 {
     public NodeId NodeId => Transport.NodeId;
 
-    public ClusterId Cluster => Transport.Cluster;
+    public ClusterName Cluster => Transport.Cluster;
 
     /// <summary>Problems that the transport and the node would report at their start.</summary>
     private Seq<string> Problems => Transport.Problems
-        + InitialConfiguration.Match(configuration => Settings.FindProblems(NodeId, configuration), Settings.FindProblems);
+        + InitialConfiguration.Match(configuration => Protocol.FindProblems(NodeId, configuration), Protocol.FindProblems);
 
     /// <summary>Converts the options, or returns all problems, each with the invalid value.</summary>
     /// <param name="hostName">Used if <see cref="RaftOptions.IdFromHostName"/> is set.</param>
     public static Validation<string, ResolvedRaftOptions> Resolve(RaftOptions options, string hostName)
     {
-        var settings = options.Settings;
+        var settings = options.Protocol;
         var resolved =
             (ParseCluster(options), ResolveNodeId(options, hostName), OptionParsing.ParseListenEndPoint(options.Listen),
                 ParsePeers(options), LoadTls(options.Tls))
@@ -42,10 +42,10 @@ internal sealed record ResolvedRaftOptions(
         return problems.IsEmpty ? resolved : Fail<string, ResolvedRaftOptions>(problems.Strict());
     }
 
-    private static Validation<string, ClusterId> ParseCluster(RaftOptions options) =>
-        ClusterId.FindProblem(options.Cluster ?? "").Case is string problem
-            ? Fail<string, ClusterId>($"{nameof(options.Cluster)} is '{options.Cluster}': {problem}")
-            : Success<string, ClusterId>(new(options.Cluster!));
+    private static Validation<string, ClusterName> ParseCluster(RaftOptions options) =>
+        ClusterName.FindProblem(options.Cluster ?? "").Case is string problem
+            ? Fail<string, ClusterName>($"{nameof(options.Cluster)} is '{options.Cluster}': {problem}")
+            : Success<string, ClusterName>(new(options.Cluster!));
 
     private static Validation<string, NodeId> ResolveNodeId(RaftOptions options, string hostName) =>
         (options.Id, options.IdFromHostName) switch

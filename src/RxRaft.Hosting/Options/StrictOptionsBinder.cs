@@ -20,21 +20,21 @@ internal static class StrictOptionsBinder
     /// <exception cref="InvalidOperationException">A value has the wrong type. The message contains both.</exception>
     /// <remarks>
     /// The validator reports these problems later, together with all others. The strict mode of the .NET binder is not enough,
-    /// because it stops at the first unknown name; its normal mode ignores unknown names. The <see cref="RaftOptions.Settings"/> have no
+    /// because it stops at the first unknown name; its normal mode ignores unknown names. The <see cref="RaftOptions.Protocol"/> have no
     /// subsection: for an operator they are options like all others.
     /// </remarks>
     public static void Bind(IConfiguration section, RaftOptions options)
     {
         options.BindingProblems = toSeq(section.GetChildren())
-            .Bind(child => IsSettingsSection(child.Key) ? Seq1($"{child.Key} is not a known option: put its options one level higher")
-                : FindOptionProblems(child, IsSetting(child.Key) ? typeof(ProtocolSettings) : typeof(RaftOptions), child.Key))
+            .Bind(child => IsProtocolSection(child.Key) ? Seq1($"{child.Key} is not a known option: put its options one level higher")
+                : FindOptionProblems(child, IsProtocolOption(child.Key) ? typeof(ProtocolOptions) : typeof(RaftOptions), child.Key))
             .Strict();
 
-        var settings = Select(section, IsSetting);
-        var others = Select(section, name => !IsSetting(name) && !IsSettingsSection(name));
+        var settings = Select(section, IsProtocolOption);
+        var others = Select(section, name => !IsProtocolOption(name) && !IsProtocolSection(name));
         var isStrict = options.BindingProblems.IsEmpty;
-        options.Settings = DeriveTimeouts(settings, options.Settings);
-        settings.Bind(options.Settings, binder => binder.ErrorOnUnknownConfiguration = isStrict);
+        options.Protocol = DeriveTimeouts(settings, options.Protocol);
+        settings.Bind(options.Protocol, binder => binder.ErrorOnUnknownConfiguration = isStrict);
         others.Bind(options, binder => binder.ErrorOnUnknownConfiguration = isStrict);
     }
 
@@ -47,12 +47,12 @@ internal static class StrictOptionsBinder
     }
 
     /// <summary>Returns a deep copy. The .NET binder changes an existing object, even if its properties are init-only.</summary>
-    public static ProtocolSettings CopyForBinding(ProtocolSettings settings) =>
+    public static ProtocolOptions CopyForBinding(ProtocolOptions settings) =>
         settings with { Limits = settings.Limits with { }, Snapshots = settings.Snapshots with { } };
 
-    private static bool IsSettingsSection(string name) => name.Equals(nameof(RaftOptions.Settings), StringComparison.OrdinalIgnoreCase);
+    private static bool IsProtocolSection(string name) => name.Equals(nameof(RaftOptions.Protocol), StringComparison.OrdinalIgnoreCase);
 
-    private static bool IsSetting(string name) => typeof(ProtocolSettings).GetProperty(name, PropertyLookup) is { CanWrite: true };
+    private static bool IsProtocolOption(string name) => typeof(ProtocolOptions).GetProperty(name, PropertyLookup) is { CanWrite: true };
 
     /// <summary>Returns a section with the same path, for error messages, but with only some of the children.</summary>
     private static IConfiguration Select(IConfiguration section, Func<string, bool> isSelected)
@@ -64,7 +64,7 @@ internal static class StrictOptionsBinder
     }
 
     /// <summary>Derives the other timeouts from a configured minimum, except those that were set to values of their own before.</summary>
-    private static ProtocolSettings DeriveTimeouts(IConfiguration section, ProtocolSettings settings)
+    private static ProtocolOptions DeriveTimeouts(IConfiguration section, ProtocolOptions settings)
     {
         var minimum = section.GetValue<TimeSpan>(nameof(settings.MinElectionTimeout));
         if (!IsUsable(minimum)) return settings;

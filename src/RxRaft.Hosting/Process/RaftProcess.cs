@@ -1,8 +1,10 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Reactive.Concurrency;
 
 namespace RxRaft.Hosting;
 
 /// <summary>What the client of a part needs from its process, also in virtual time. Inject it after <c>AddPart</c>. Thread-safe.</summary>
+[Experimental("RXRAFT002")]
 public sealed class RaftProcess : IDisposable
 {
     private readonly IProcessEnvironment environment;

@@ -11,7 +11,7 @@ internal static class QuorumLoss
     /// <returns>None during an ordinary election, and at a node that is rejected itself: it must not be recovered.</returns>
     public static Option<string> Describe(NodeState state, Seq<NodeId> answered)
     {
-        if (state.Now - state.LastLeaderContact < 3 * state.Settings.MaxElectionTimeout || state.HasAlarm(AlarmKind.IdentityRejected)
+        if (state.Now - state.LastLeaderContact < 3 * state.Options.MaxElectionTimeout || state.HasAlarm(AlarmKind.IdentityRejected)
             || state.Configuration.GetQuorumValue(voter => answered.Contains(voter)))
             return None;
 

@@ -89,7 +89,7 @@ internal sealed class RunRecorder
         node.PersistentState    = persistentState;
         node.CurrentEventNumber = Add(new ScheduleEvent.NodeStart(
             NextEventNumber, started.At, started.Node, state.Identity.Discovery.ListedMembers,
-            state.Identity.Info.ConfiguredTimeouts.ApplyTo(state.Settings), state.Identity.Info,
+            state.Identity.Info.ConfiguredTimeouts.ApplyTo(state.Options), state.Identity.Info,
             backupNumber is null ? preparedState : None, backupNumber)
         {
             WallClockStart = state.Clock.WallClockStart,

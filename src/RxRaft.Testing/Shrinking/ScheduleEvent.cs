@@ -27,7 +27,7 @@ internal abstract record ScheduleEvent
     /// The number of an earlier start of the node, if it gets back the storage that it had before that one.
     /// </param>
     public sealed record NodeStart(
-        int Number, TimeSpan At, NodeId Node, ClusterConfiguration ListedMembers, ProtocolSettings Settings, NodeInfo Info,
+        int Number, TimeSpan At, NodeId Node, ClusterConfiguration ListedMembers, ProtocolOptions Settings, NodeInfo Info,
         Option<PersistentState> PreparedState, int? BackupNumber)
         : ScheduleEvent(Number, At, Node)
     {

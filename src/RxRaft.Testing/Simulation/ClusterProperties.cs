@@ -200,7 +200,7 @@ internal sealed class ClusterProperties(IClusterView cluster)
         var (node, term) = (holder.Self, holder.CurrentTerm);
         if (lastTakeover > term) Report("Lease Safety", $"{node} holds a lease in {term}, though a newer term has a leader");
         if (!HasTakenOver(holder)) Report("Lease Safety", $"{node} holds a lease while it waits for an old one");
-        if (holder.Settings.LeaseReads && lastCommitTerm > term)
+        if (holder.Options.UseLeaseReads && lastCommitTerm > term)
             Report("Lease Read Safety", $"{node} serves lease reads in {term}, though {lastCommitTerm} has committed entries");
     }
 
@@ -224,7 +224,7 @@ internal sealed class ClusterProperties(IClusterView cluster)
         if (term <= lastCommitTerm) return;
 
         lastCommitTerm = term;
-        var readers = cluster.LeaseHolders.Map(cluster.GetState).Filter(holder => holder.Settings.LeaseReads && holder.CurrentTerm < term);
+        var readers = cluster.LeaseHolders.Map(cluster.GetState).Filter(holder => holder.Options.UseLeaseReads && holder.CurrentTerm < term);
         Require("Lease Read Safety", readers.IsEmpty,
             () => $"{committer.Self} committed entries in {term} while {readers[0].Self} served lease reads");
     }

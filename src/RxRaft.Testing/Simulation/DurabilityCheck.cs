@@ -41,7 +41,7 @@ internal static class DurabilityCheck
     /// <remarks>The message may have waited for so long that the node has since shortened its promise.</remarks>
     private static bool HasDurablePromise(NodeState node, NodeInfo sender, PersistentState durable) =>
         durable.Metadata is { } stored && stored.Info.StartId == sender.StartId
-        && stored.PromisedTimeout >= Durations.Min(sender.Timeouts.MinElectionTimeout, node.Settings.MinElectionTimeout);
+        && stored.PromisedTimeout >= Durations.Min(sender.Timeouts.MinElectionTimeout, node.Options.MinElectionTimeout);
 
     /// <summary>Returns whether the entries that a node acknowledges in a term are durable.</summary>
     /// <remarks>

@@ -8,7 +8,7 @@ internal sealed class NodeDeployment(NodeId id, SimulatedClusterOptions options)
     /// <summary>The node's <see cref="RaftNodeOptions.InitialConfiguration"/>; null if it waits to be added.</summary>
     public ClusterConfiguration? ListedMembers { get; set; } = options.NewMembers.Contains(id) ? null : options.Configuration;
 
-    public ProtocolSettings Settings { get; set; } = options.CustomizeSettings(id, options.Settings);
+    public ProtocolOptions Settings { get; set; } = options.CustomizeProtocol(id, options.Protocol);
 
     /// <summary>Starts the node with its version of the state machine.</summary>
     public Func<RaftNodeOptions, RaftNode> StartNode { get; set; } = options.StartNode;
@@ -51,7 +51,7 @@ internal sealed class NodeDeployment(NodeId id, SimulatedClusterOptions options)
         {
             Parts = options.Parts,
             FeatureLevelLimit = Settings.FeatureLevelLimit,
-            ServesLeaseReads = Settings.LeaseReads,
+            ServesLeaseReads = Settings.UseLeaseReads,
             LeaderPriority = Settings.LeaderPriority,
         };
     }

@@ -46,7 +46,7 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
         Network = new SimulatedNetwork(scheduler, stopwatch, random.Fork(), clockRandom, options.Network, toSeq(Nodes), PublishEvent);
         properties = new ClusterProperties(this) { OnViolation = ThrowInScheduler };
         determinism = new(properties);
-        if (options.ChecksDeterminism) options = determinism.AddTo(options);
+        if (options.CheckDeterminism) options = determinism.AddTo(options);
         nodesById = NodeMap.From(Nodes.Select(id => (id, new SimulatedNode(
             id, options, scheduler, Network, random.Fork(), () => Now, () => scheduler.Now + SkippedTime, PublishEvent, OnEffectStarting)))
             .ToList());
@@ -145,7 +145,7 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     public void SetStateMachine<TState, TCommand, TResult>(NodeId node, IStateMachine<TState, TCommand, TResult> stateMachine) =>
         nodesById[node].Deployment.StartNode = nodeOptions => RaftNode.Run(nodeOptions, stateMachine);
 
-    /// <summary>Sets the <see cref="ProtocolSettings.FeatureLevelLimit"/> for the next starts of a node.</summary>
+    /// <summary>Sets the <see cref="ProtocolOptions.FeatureLevelLimit"/> for the next starts of a node.</summary>
     public void SetFeatureLevelLimit(NodeId node, int? limit) =>
         nodesById[node].Deployment.Settings = nodesById[node].Deployment.Settings with { FeatureLevelLimit = limit };
 
@@ -291,9 +291,18 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     }
 
     /// <summary>Advances virtual time, millisecond by millisecond, until a condition holds.</summary>
+    /// <exception cref="LivenessException">The condition has not held within the limit.</exception>
+    /// <inheritdoc cref="RunFor"/>
+    public void RunUntil(Func<SimulatedCluster, bool> condition, TimeSpan limit)
+    {
+        if (!TryRunUntil(condition, limit))
+            throw new LivenessException($"The condition has not held within {Transcript.FormatTime(limit)} (seed {Seed})");
+    }
+
+    /// <summary>Advances virtual time, millisecond by millisecond, until a condition holds or the limit has passed.</summary>
     /// <returns>Whether the condition holds; false if it did not within the limit.</returns>
     /// <inheritdoc cref="RunFor"/>
-    public bool RunUntil(Func<SimulatedCluster, bool> condition, TimeSpan limit)
+    public bool TryRunUntil(Func<SimulatedCluster, bool> condition, TimeSpan limit)
     {
         var start = Now;
         while (!condition(this) && Now - start < limit) RunFor(TimeSpan.FromMilliseconds(1));
@@ -408,7 +417,7 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     private void RunUntilCompleted(Func<bool> isCompleted, TimeSpan limit)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(limit, TimeSpan.Zero);
-        if (RunUntil(_ => isCompleted(), limit)) return;
+        if (TryRunUntil(_ => isCompleted(), limit)) return;
 
         throw new LivenessException(
             TextFormat.Invariant($"The task has not completed within {limit.TotalSeconds} s of virtual time, seed {Seed}. ")

@@ -19,16 +19,16 @@ public sealed record SimulatedClusterOptions
     public ulong Seed { get; init; } = 1;
 
     /// <summary>
-    /// The protocol settings of every node; by default <see cref="ProtocolSettings.Paper"/>. Their seed is not used: each start of a node
+    /// The protocol settings of every node; by default <see cref="ProtocolOptions.Paper"/>. Their seed is not used: each start of a node
     /// gets a seed derived from <see cref="Seed"/>.
     /// </summary>
-    public ProtocolSettings Settings { get; init; } = ProtocolSettings.Paper;
+    public ProtocolOptions Protocol { get; init; } = ProtocolOptions.Paper;
 
     /// <summary>
-    /// Changes <see cref="Settings"/> for single nodes, for example to simulate a change of settings node by node. By default
+    /// Changes <see cref="Protocol"/> for single nodes, for example to simulate a change of settings node by node. By default
     /// all nodes have the same.
     /// </summary>
-    public Func<NodeId, ProtocolSettings, ProtocolSettings> CustomizeSettings { get; init; } = (_, settings) => settings;
+    public Func<NodeId, ProtocolOptions, ProtocolOptions> CustomizeProtocol { get; init; } = (_, settings) => settings;
 
     /// <summary>The latency and faults of the network. By default it is fast and reliable.</summary>
     public NetworkFaults Network { get; init; } = NetworkFaults.None;
@@ -38,7 +38,7 @@ public sealed record SimulatedClusterOptions
 
     /// <summary>
     /// The largest difference between the rates of two nodes' clocks, as a fraction. The rate of each node is random. By
-    /// default 0.02 (2 %). Leases are only safe up to <see cref="ProtocolSettings.ClockDriftBound"/>.
+    /// default 0.02 (2 %). Leases are only safe up to <see cref="ProtocolOptions.ClockDriftBound"/>.
     /// </summary>
     public double MaxClockDrift { get; init; } = 0.02;
 
@@ -59,7 +59,7 @@ public sealed record SimulatedClusterOptions
     /// Whether a state machine that is not deterministic violates <see cref="SimulationFailure.Determinism"/>. By default true. The
     /// check calls <c>Apply</c> several times for a command, so turn it off for a test double that counts calls or fails on purpose.
     /// </summary>
-    public bool ChecksDeterminism { get; init; } = true;
+    public bool CheckDeterminism { get; init; } = true;
 
     /// <summary>Changes the options of a node at each start, for tests of the runtime.</summary>
     internal Func<RaftNodeOptions, RaftNodeOptions> CustomizeNode { get; init; } = options => options;

@@ -128,7 +128,7 @@ internal sealed class SimulatedNode
             InitialConfiguration = Deployment.ListedMembers,
             Transport            = network.CreateTransport(id),
             Storage              = Storage,
-            Settings             = settings,
+            Protocol             = settings,
             RequestTimeout       = null,        // a test decides how long it waits
         });
     }
@@ -149,7 +149,7 @@ internal sealed class SimulatedNode
         };
         var node = start(ApplyCost.AddTo(options.CustomizeNode(nodeOptions with
         {
-            Settings   = nodeOptions.Settings with { Seed = run.Seed },
+            Protocol   = nodeOptions.Protocol with { Seed = run.Seed },
             Journal    = options.JournalFor(id),
             Simulation = hooks,
         })));
@@ -257,7 +257,7 @@ internal sealed class SimulatedNode
     }
 
     /// <summary>Creates the state that stands for the content of the storage until the node has started.</summary>
-    private NodeState CreateState(ProtocolSettings settings) => Raft.Boot(
+    private NodeState CreateState(ProtocolOptions settings) => Raft.Boot(
         id, ClusterConfiguration.Empty, settings, Storage.Recover(), Deployment.GetStartId(Storage.DurableState),
         maxLibraryLevel: Deployment.MaxLibraryLevel).State;
 

@@ -15,7 +15,7 @@ public sealed record SimulationFailure(string Property, string Detail)
     /// <summary>The property that the results of all clients can be explained by one order of their commands.</summary>
     public const string Linearizability = "Linearizability";
 
-    /// <summary>The applied commands of a stream (<c>ProposeTo</c>) are not its first ones, in their order, each once.</summary>
+    /// <summary>The applied commands of a stream (<c>ProposeInOrder</c>) are not its first ones, in their order, each once.</summary>
     public const string CommandOrder = "Command Order";
 
     /// <summary>The property that a request ends in time, with an outcome that is true, and is applied at most once.</summary>

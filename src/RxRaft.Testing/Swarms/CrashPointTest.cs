@@ -95,7 +95,7 @@ public sealed class CrashPointTest<TState, TCommand, TResult>(WorkloadDefinition
         {
             var leaseCheck = new LeaseCheck(cluster.Cluster);
             var workload = StartWorkload(cluster, new SeededRandom(seed).Fork());
-            cluster.Cluster.RunUntil(isOver, Duration);
+            cluster.Cluster.TryRunUntil(isOver, Duration);
             cluster.Cluster.Start();
             WorkloadSwarm<TState, TCommand, TResult>.RequireRecovery(RecoveryTimeout, cluster, workload);
             return WorkloadSwarm<TState, TCommand, TResult>.CheckClientHistory(workload) | workload.Failure | leaseCheck.Failure;
@@ -110,11 +110,11 @@ public sealed class CrashPointTest<TState, TCommand, TResult>(WorkloadDefinition
     {
         var options = SimulatedClusterOptions.Create(nodes: 3, seed) with
         {
-            ChecksDeterminism = definition.ChecksDeterminism,
+            CheckDeterminism = definition.CheckDeterminism,
             NewMembers = [new NodeId(4)],
             Storage = SlowStorage,
             Step = AlgorithmFactory(),
-            Settings = ProtocolSettings.Paper with
+            Protocol = ProtocolOptions.Paper with
             {
                 Snapshots = new SnapshotPolicy { Entries = 6, Bytes = 2_000, TrailingEntries = 2 },
                 Limits = new Limits { SnapshotChunkBytes = 60, MaxInflightChunks = 2 },

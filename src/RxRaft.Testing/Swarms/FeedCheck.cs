@@ -87,9 +87,9 @@ internal sealed class FeedCheck<TState, TCommand, TResult>
             if (!check.Cluster.IsRunning(node)) return;
 
             if (!isSettling) ChangePositionSometimes();
-            windowSize = check.Cluster.GetState(node).Settings.Limits.MaxFeedCommands;
+            windowSize = check.Cluster.GetState(node).Options.Limits.MaxFeedCommands;
             appliedAtSubscription = check.nodes.HighestApplied;
-            subscription = check.nodes[node].Changes(position)
+            subscription = check.nodes[node].ObserveChanges(position)
                 .Take(isSettling || Random.NextBool(0.7) ? int.MaxValue : 1 + Random.NextInt(8))
                 .Subscribe(OnItem, error => Fail($"failed with {error}"));
         }

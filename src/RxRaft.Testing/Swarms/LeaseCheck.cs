@@ -73,7 +73,7 @@ internal sealed class LeaseCheck
         if (lease.Case is not Term term) return;
 
         LeaseCount++;
-        if (cluster.GetState(node).Settings.LeaderPriority == 0) Fail($"{node} got the lease in {term}, although it has priority 0");
+        if (cluster.GetState(node).Options.LeaderPriority == 0) Fail($"{node} got the lease in {term}, although it has priority 0");
         if (term < latest.Term || (term == latest.Term && node != latest.Node))
             Fail($"{node} got the lease in {term} after {latest.Node} had it in {latest.Term}");
 

@@ -29,12 +29,12 @@ internal sealed class PreferenceCheck
     public Option<SimulationFailure> Failure { get; private set; }
 
     /// <summary>Runs a cluster without faults until the best voter or a chosen one leads, and requires that it stays.</summary>
-    /// <param name="delay">The <see cref="ProtocolSettings.PreferredLeaderDelay"/> of all nodes.</param>
+    /// <param name="delay">The <see cref="ProtocolOptions.PreferredLeaderDelay"/> of all nodes.</param>
     /// <param name="margin">For elections and slow clocks.</param>
     public void RequireStableLeader(TimeSpan delay, TimeSpan margin)
     {
         var limit = 2 * LeaderPreference.MaxDelayFactor * delay + margin;
-        if (!cluster.RunUntil(_ => cluster.Leader.Map(cluster.GetState).Exists(IsFinalLeader), limit))
+        if (!cluster.TryRunUntil(_ => cluster.Leader.Map(cluster.GetState).Exists(IsFinalLeader), limit))
             Fail($"{TextFormat.Node(cluster.Leader)} still leads, although a voter has a higher priority");
 
         var countBefore = transferCount;
@@ -46,7 +46,7 @@ internal sealed class PreferenceCheck
         leader.Role is Role.Leader { Requests.Transfer.IsNone: true } role && Membership.IsIdle(leader, role)
         && (leader.Preference.IsChosen || leader.Configuration.Voters.All(voter => GetPriority(voter) <= GetPriority(leader.Self)));
 
-    private int GetPriority(NodeId node) => cluster.GetState(node).Settings.LeaderPriority;
+    private int GetPriority(NodeId node) => cluster.GetState(node).Options.LeaderPriority;
 
     private void OnReason(Transition step, Reason reason)
     {
@@ -68,11 +68,11 @@ internal sealed class PreferenceCheck
     private void CheckTransfer(NodeState leader, NodeId target)
     {
         transferCount++;
-        var (transfer, delay) = ($"{leader.Self} transferred to {target}", leader.Settings.PreferredLeaderDelay);
-        if (GetPriority(target) <= leader.Settings.LeaderPriority) Fail($"{transfer}, which has no higher priority");
+        var (transfer, delay) = ($"{leader.Self} transferred to {target}", leader.Options.PreferredLeaderDelay);
+        if (GetPriority(target) <= leader.Options.LeaderPriority) Fail($"{transfer}, which has no higher priority");
         if (leader.IsShuttingDown) Fail($"{transfer} during its shutdown");
         if (chosenTerms.GetValueOrDefault(leader.Self) == leader.CurrentTerm) Fail($"{transfer}, although an operator had chosen it");
-        if (leader.Settings.LeaderPriority == 0) return;
+        if (leader.Options.LeaderPriority == 0) return;
 
         if (leader.Now - electionTimes[leader.Self] < delay) Fail($"{transfer} sooner than the delay after its election");
 

@@ -34,7 +34,7 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
 
     /// <summary>The longest time in which the cluster must recover after the last fault.</summary>
     public TimeSpan RecoveryTimeout => TimeSpan.FromSeconds(3)
-        + 10 * Options.Settings.MaxElectionTimeout * (Faults.TimeoutChanges ? DeploymentFaults.MaxTimeoutFactor : 1);
+        + 10 * Options.Protocol.MaxElectionTimeout * (Faults.TimeoutChanges ? DeploymentFaults.MaxTimeoutFactor : 1);
 
     /// <summary>Creates the plan of a seed. It is the same in every process.</summary>
     /// <remarks>The order of the random choices determines the plans of all seeds: a change gives other plans.</remarks>
@@ -51,13 +51,13 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
             Network       = ChooseNetworkFaults(random),
             Storage       = (isStorageSlow ? StorageFaults.Slow : ChooseStorageFaults(random)) with { CanFillUp = faultKinds.FullDisks },
             MaxClockDrift = settings.ClockDriftBound,
-            Settings      = settings with
+            Protocol      = settings with
             {
                 Limits = settings.Limits with { MaxSessions = ChooseMaxSessions(seed) },
                 SessionLifetime = ChooseSessionLifetime(seed),
                 MinTerm = ChooseMinTerm(seed),
             },
-            CustomizeSettings = ChooseSettingsCustomization(seed),
+            CustomizeProtocol = ChooseSettingsCustomization(seed),
         };
         var (faultCount, clientCount) = (6 + random.NextInt(15), 1 + random.NextInt(6));
         var plan = new SwarmPlan(options, faultKinds with { StorageLosses = random.NextBool(0.25) }, faultCount, clientCount)
@@ -80,9 +80,9 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
     /// </summary>
     public override string ToString()
     {
-        var (network, storage, settings) = (Options.Network, Options.Storage, Options.Settings);
+        var (network, storage, settings) = (Options.Network, Options.Storage, Options.Protocol);
         var hasSmallLimits   = settings.Limits with { MaxSessions = DefaultMaxSessions } != Limits.Default;
-        var hasUniformLimits = Options.Configuration.MemberSet.ForAll(node => Options.CustomizeSettings(node, settings) == settings);
+        var hasUniformLimits = Options.Configuration.MemberSet.ForAll(node => Options.CustomizeProtocol(node, settings) == settings);
         return TextFormat.Invariant(
             $"{Options.Configuration.Members.Count} nodes, {Options.NewMembers.Count} new members, {ClientCount} clients; ")
             + TextFormat.Invariant($"{FaultCount} faults ({Faults}); ")
@@ -97,18 +97,18 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
             + TextFormat.Invariant($"snapshots every {settings.Snapshots.Entries} entries")
             + (Options.Origin is ClusterOrigin.Blank ? ", blank storage" : "")
             + (SerializerLossProbability == 0 ? "" : ", unreliable serializer")
-            + (settings.StateCheckInterval == ProtocolSettings.Paper.StateCheckInterval ? "" : ", frequent state checks")
+            + (settings.StateCheckInterval == ProtocolOptions.Paper.StateCheckInterval ? "" : ", frequent state checks")
             + (HasStreams ? ", streams of commands" : "")
             + (SubscriberCount > 0 ? ", subscribers of the feed" : "")
             + (RequestTimeout is { } timeout ? TextFormat.Invariant($", request timeout {timeout.TotalMilliseconds:0} ms") : "")
             + (KeyLifetime is { } lifetime ? TextFormat.Invariant($", keys for {lifetime.TotalMilliseconds:0} ms") : "")
             + (PreferredLeaderDelay is { } delay ? TextFormat.Invariant($", preferred leaders after {delay.TotalMilliseconds:0} ms") : "")
-            + (settings.LeaseReads ? ", lease reads" : "")
+            + (settings.UseLeaseReads ? ", lease reads" : "")
             + (settings.ForwardProposals ? "" : ", no forwarding")
             + (hasSmallLimits ? ", small limits" : "")
             + (settings.Limits.MaxSessions == DefaultMaxSessions
                 ? "" : TextFormat.Invariant($", {settings.Limits.MaxSessions} sessions"))
-            + (settings.SessionLifetime == ProtocolSettings.Paper.SessionLifetime
+            + (settings.SessionLifetime == ProtocolOptions.Paper.SessionLifetime
                 ? "" : TextFormat.Invariant($", sessions expire after {settings.SessionLifetime.TotalMilliseconds:0} ms"))
             + (settings.MinTerm is null ? "" : ", terms that follow the clock")
             + (hasUniformLimits ? "" : ", different limits on some nodes");
@@ -187,11 +187,11 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
         ? StorageFaults.None
         : new(TimeSpan.FromMilliseconds(0.1), random.NextBetween(TimeSpan.FromMilliseconds(0.2), TimeSpan.FromMilliseconds(30)));
 
-    private static ProtocolSettings ChooseSettings(SeededRandom random)
+    private static ProtocolOptions ChooseSettings(SeededRandom random)
     {
         var minElectionTimeout = random.NextBetween(TimeSpan.FromMilliseconds(150), TimeSpan.FromMilliseconds(400));
         var hasSmallLimits     = random.NextBool(0.4);
-        return ProtocolSettings.Paper with
+        return ProtocolOptions.Paper with
         {
             MinElectionTimeout = minElectionTimeout,
             MaxElectionTimeout = minElectionTimeout
@@ -199,7 +199,7 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
             HeartbeatInterval  = minElectionTimeout / (1.6 + random.NextInt(7)),    // the longest causes a settings warning
             ClockDriftBound    = random.NextInt(3) switch { 0 => 0.02, 1 => 0.05, _ => 0.2 },
             ForwardProposals   = random.NextBool(0.75),
-            LeaseReads         = random.NextBool(0.3),
+            UseLeaseReads         = random.NextBool(0.3),
             Snapshots          = random.NextBool(0.6) ? ChooseSnapshotPolicy(random) : SnapshotPolicy.Default,
             Limits             = hasSmallLimits ? ChooseLimits(random) : Limits.Default,
         };
@@ -212,13 +212,13 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
         var random   = new SeededRandom(seed ^ 0xD16E57);
         var interval = random.NextBool(0.3)
             ? random.NextBetween(TimeSpan.FromSeconds(0.7), TimeSpan.FromSeconds(2))
-            : Options.Settings.StateCheckInterval;
+            : Options.Protocol.StateCheckInterval;
 
         // With a check at every heartbeat, followers would always be one commit behind, and the final agreement would never come.
-        if (Faults.TimeoutChanges && interval <= Options.Settings.HeartbeatInterval * DeploymentFaults.MaxTimeoutFactor) interval *= 2;
+        if (Faults.TimeoutChanges && interval <= Options.Protocol.HeartbeatInterval * DeploymentFaults.MaxTimeoutFactor) interval *= 2;
         return this with
         {
-            Options = Options with { Settings = Options.Settings with { StateCheckInterval = interval } },
+            Options = Options with { Protocol = Options.Protocol with { StateCheckInterval = interval } },
             SerializerLossProbability = random.NextBool(0.2) ? random.NextBetween(0.05, 0.5) : 0,
         };
     }
@@ -226,7 +226,7 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
     /// <summary>Chooses whether leaders soon stop keeping entries for followers that catch up. Uses its own random numbers.</summary>
     private SwarmPlan ChooseCatchUpLimits(ulong seed)
     {
-        var (random, policy) = (new SeededRandom(seed ^ 0xCA7C4), Options.Settings.Snapshots);
+        var (random, policy) = (new SeededRandom(seed ^ 0xCA7C4), Options.Protocol.Snapshots);
         if (policy == SnapshotPolicy.Default || random.NextBool(0.3)) return this;
 
         var limited = policy with
@@ -235,7 +235,7 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
             MinCatchUpBytesPerSecond = 1 + random.NextInt(4_000),
             CatchUpGracePeriod = random.NextBetween(TimeSpan.FromMilliseconds(10), TimeSpan.FromSeconds(1)),
         };
-        return this with { Options = Options with { Settings = Options.Settings with { Snapshots = limited } } };
+        return this with { Options = Options with { Protocol = Options.Protocol with { Snapshots = limited } } };
     }
 
     /// <summary>Chooses whether nodes shut down, and whether they get a new program. Uses its own random numbers.</summary>
@@ -277,10 +277,10 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
         var maxKeys = random.NextBool(0.3) ? 1 + random.NextInt(6) : Limits.Default.MaxIdempotencyKeys;
         var plan = Customize(node => node with
         {
-            Settings = node.Settings with
+            Protocol = node.Protocol with
             {
                 IdempotencyKeyLifetime = node.Id.Value % 2 == 0 ? lifetime * factorOfEvenNodes : lifetime,
-                Limits = node.Settings.Limits with { MaxIdempotencyKeys = maxKeys },
+                Limits = node.Protocol.Limits with { MaxIdempotencyKeys = maxKeys },
             },
         });
         return plan with { KeyLifetime = lifetime };
@@ -295,7 +295,7 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
         var size = random.NextBool(0.7) ? 1 + random.NextInt(3) : Limits.Default.MaxFeedCommands;
         var plan = Customize(node => node with
         {
-            Settings = node.Settings with { Limits = node.Settings.Limits with { MaxFeedCommands = size + (int)node.Id.Value - 1 } },
+            Protocol = node.Protocol with { Limits = node.Protocol.Limits with { MaxFeedCommands = size + (int)node.Id.Value - 1 } },
         });
         return plan with { SubscriberCount = 1 + random.NextInt(3) };
     }
@@ -309,7 +309,7 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
         var delay = random.NextBetween(TimeSpan.FromMilliseconds(50), TimeSpan.FromMilliseconds(400));
         var plan = Customize(node => node with
         {
-            Settings = node.Settings with
+            Protocol = node.Protocol with
             {
                 LeaderPriority = new SeededRandom(Randomness.Combine(seed, node.Id.Value, 0x9210217)).NextInt(4),
                 PreferredLeaderDelay = delay,
@@ -344,14 +344,14 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
         var random = new SeededRandom(seed ^ 0x11FE71);
         return random.NextBool(0.33)
             ? random.NextBetween(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(2))
-            : ProtocolSettings.Paper.SessionLifetime;
+            : ProtocolOptions.Paper.SessionLifetime;
     }
 
     /// <summary>
     /// Chooses nodes that reject commands which other nodes accept, because their limit is lower. Most plans have none.
     /// </summary>
     /// <remarks>Uses its own random numbers, so that the rest of the plan does not depend on them.</remarks>
-    private static Func<NodeId, ProtocolSettings, ProtocolSettings> ChooseSettingsCustomization(ulong seed)
+    private static Func<NodeId, ProtocolOptions, ProtocolOptions> ChooseSettingsCustomization(ulong seed)
     {
         var random = new SeededRandom(seed ^ 0xD1FFE2);
         if (!random.NextBool(0.2)) return (_, settings) => settings;

@@ -45,9 +45,9 @@ internal sealed class WorkloadSwarm<TState, TCommand, TResult>(WorkloadDefinitio
         var stateMachine = new UnreliableStateMachine<TState, TCommand, TResult>(
             commandCheck, plan.SerializerLossProbability, new SeededRandom(seed ^ 0x5E71A1));
         var versions = new ProgramVersions<TState, TCommand, TResult>(stateMachine);
-        var checksDeterminism = definition.ChecksDeterminism && DeterminismChecks.IsNeeded(definition.StateMachine);
+        var checksDeterminism = definition.CheckDeterminism && DeterminismChecks.IsNeeded(definition.StateMachine);
         using var cluster = new StateMachineCluster<TState, TCommand, TResult>(
-            plan.Options with { Step = AlgorithmFactory(), ChecksDeterminism = checksDeterminism },
+            plan.Options with { Step = AlgorithmFactory(), CheckDeterminism = checksDeterminism },
             plan.Faults.FeatureUpgrades ? versions.Old : stateMachine, new HistoricalScheduler(), definition.NodeStateComparer);
         var getReasons = ReasonCounts.StartCounting(cluster.Cluster);
         var alarmCheck = new AlarmCheck(cluster.Cluster, plan);
@@ -108,11 +108,11 @@ internal sealed class WorkloadSwarm<TState, TCommand, TResult>(WorkloadDefinitio
     {
         var (plan, random) = (SwarmPlan.FromSeed(seed), new SeededRandom(seed));
         var limit = plan.Options.Configuration.MemberSet.TryAddRange(plan.Options.NewMembers).AsEnumerable()
-            .Min(node => plan.Options.CustomizeSettings(node, plan.Options.Settings).Limits.MaxCommandBytes);
+            .Min(node => plan.Options.CustomizeProtocol(node, plan.Options.Protocol).Limits.MaxCommandBytes);
         var samples = Enumerable.Range(1, 100).Select(n => definition.GenerateCommand(random, n, definition.StateMachine.InitialState));
-        return limit == plan.Options.Settings.Limits.MaxCommandBytes || (samples.Any(IsServed) && definition.FinalCommands.All(IsServed))
+        return limit == plan.Options.Protocol.Limits.MaxCommandBytes || (samples.Any(IsServed) && definition.FinalCommands.All(IsServed))
             ? plan
-            : plan with { Options = plan.Options with { CustomizeSettings = (_, settings) => settings } };
+            : plan with { Options = plan.Options with { CustomizeProtocol = (_, settings) => settings } };
 
         bool IsServed(TCommand command) =>
             definition.QueryFor(command).IsSome || definition.StateMachine.CommandSerializer.ToBytes(command).Length <= limit;

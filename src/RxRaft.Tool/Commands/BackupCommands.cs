@@ -89,7 +89,7 @@ internal static class BackupCommands
     }
 
     /// <remarks>The nodes also report on members and other clusters whose HTTP addresses were not given.</remarks>
-    private static void WarnAboutSource(BackupInfo info, RaftStatus source, IEnumerable<NodeAnswer> nodes, Output output)
+    private static void WarnAboutSource(BackupInfo info, ClusterStatus source, IEnumerable<NodeAnswer> nodes, Output output)
     {
         if (source.Node.Alarms.Any(alarm => alarm is nameof(AlarmKind.IdentityRejected) or nameof(AlarmKind.RestoreUnconfirmed)))
             output.Warn($"S{info.Node} may belong to one of several clusters: run rxraft status with the addresses of all nodes");
@@ -97,7 +97,7 @@ internal static class BackupCommands
             output.Warn($"The state of S{info.Node} differs from that of another node: keep a backup of each until you know the right one");
         if (!info.MayBeStale) return;
 
-        var reports = nodes.SelectMany(node => node.Status?.Members ?? []).Select(member => member.Node).OfType<RaftNodeStatus>();
+        var reports = nodes.SelectMany(node => node.Status?.Members ?? []).Select(member => member.Node).OfType<NodeReport>();
         if (reports.MaxBy(node => (node.LastTerm, node.LastIndex)) is { } latest
             && (latest.LastTerm, latest.LastIndex).CompareTo((info.LastTerm, info.LastIndex)) > 0)
             output.Warn($"S{latest.Id} has a later log, up to entry {latest.LastIndex}: take the backup from its address or its directory");

@@ -25,7 +25,7 @@ internal static class CanStopCommand
             });
     }
 
-    private static async Task<RaftStatus> CheckAsync(
+    private static async Task<ClusterStatus> CheckAsync(
         ClusterClient client, NodeId id, TimeSpan maxWait, Output output, CancellationToken cancellationToken)
     {
         var elapsed = Stopwatch.StartNew();

@@ -50,7 +50,7 @@ internal static class CertsCommand
         ]);
     }
 
-    private static ClusterId ParseCluster(string name)
+    private static ClusterName ParseCluster(string name)
     {
         try
         {

@@ -131,7 +131,7 @@ internal static class ChangeCommands
         });
 
     /// <summary>Asks for the status until it has the member's report, or the member is silent. A busy node can miss one request.</summary>
-    private static async Task<(RaftStatus Status, RaftMemberStatus? Member)> WaitForReportAsync(
+    private static async Task<(ClusterStatus Status, MemberStatus? Member)> WaitForReportAsync(
         ClusterClient client, NodeId id, CancellationToken cancellationToken)
     {
         var elapsed = Stopwatch.StartNew();
@@ -147,7 +147,7 @@ internal static class ChangeCommands
     }
 
     /// <summary>Decides by the status alone which steps are left, so that it continues after an interruption at any point.</summary>
-    private static async Task<(RaftStatus Status, string Result)> ReplaceAsync(
+    private static async Task<(ClusterStatus Status, string Result)> ReplaceAsync(
         ClusterClient client, NodeId old, NodeId id, string? address, Output output, CancellationToken cancellationToken)
     {
         var (status, member) = await WaitForReportAsync(client, old, cancellationToken);
@@ -171,14 +171,14 @@ internal static class ChangeCommands
         return (await AddAsync(client, id, body, output, cancellationToken), $"{id} is replaced, and is a voter again.");
     }
 
-    private static Task<RaftStatus> RemoveAsync(ClusterClient client, NodeId id, Output output, CancellationToken cancellationToken)
+    private static Task<ClusterStatus> RemoveAsync(ClusterClient client, NodeId id, Output output, CancellationToken cancellationToken)
     {
         var change = client.ChangeAsync(HttpMethod.Delete, $"members/{id.Value}", body: null, cancellationToken);
         return ShowWaitAsync(change, $"Removing {id}", output);
     }
 
     /// <summary>Repeats the request while the node catches up. The leader limits each attempt, so that other changes can start.</summary>
-    private static async Task<RaftStatus> AddAsync(
+    private static async Task<ClusterStatus> AddAsync(
         ClusterClient client, NodeId id, object body, Output output, CancellationToken cancellationToken)
     {
         var elapsed = Stopwatch.StartNew();
@@ -208,7 +208,7 @@ internal static class ChangeCommands
         }
     }
 
-    private static async Task<RaftMemberStatus?> FindMemberAsync(ClusterClient client, NodeId id, CancellationToken cancellationToken)
+    private static async Task<MemberStatus?> FindMemberAsync(ClusterClient client, NodeId id, CancellationToken cancellationToken)
     {
         try
         {
@@ -220,7 +220,7 @@ internal static class ChangeCommands
         }
     }
 
-    private static async Task<RaftStatus> ShowWaitAsync(Task<RaftStatus> change, string work, Output output)
+    private static async Task<ClusterStatus> ShowWaitAsync(Task<ClusterStatus> change, string work, Output output)
     {
         var elapsed = Stopwatch.StartNew();
         while (await IsRunningAsync(change)) output.ShowProgress($"{work} for {elapsed.Elapsed.TotalSeconds:0} s");

@@ -22,7 +22,7 @@ internal static class RecoveryCommands
             var path = BackupCommands.RequireFile(input.GetRequiredValue(file));
             var options = new RestoreOptions
             {
-                Cluster = input.GetValue(cluster) is { } name ? new ClusterId(name) : null,
+                Cluster = input.GetValue(cluster) is { } name ? new ClusterName(name) : null,
                 Addresses = ParseAddresses(input.GetValue(addresses)),
                 SkipsProbe = input.GetValue(noProbe),
             };

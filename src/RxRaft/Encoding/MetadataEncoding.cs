@@ -32,7 +32,7 @@ internal static class MetadataEncoding
             FromProto(proto.ConfiguredTimeouts), FromProto(proto.Timeouts ?? proto.ConfiguredTimeouts))
         {
             Parts             = proto.Parts is null ? NodeInfo.DefaultParts : FromProto(proto.Parts),
-            UpgradeTrial      = (TrialResult)Math.Min(proto.UpgradeTrial, (uint)TrialResult.Failed),
+            UpgradeTrial      = (UpgradeTrialResult)Math.Min(proto.UpgradeTrial, (uint)UpgradeTrialResult.Failed),
             FeatureLevelLimit = proto.FeatureLevelLimit > 0 ? proto.FeatureLevelLimit : null,
             ServesLeaseReads  = proto.ServesLeaseReads,
             LeaderPriority    = Math.Clamp(proto.LeaderPriority, -1, int.MaxValue - 1) + 1,
@@ -166,7 +166,7 @@ internal static class MetadataEncoding
         if (proto is null) throw new InvalidFrameException("The timeouts are missing");
         var timeouts = new Timeouts(
             new(proto.MinElectionTimeout), new(proto.MaxElectionTimeout), new(proto.HeartbeatInterval), proto.ClockDriftBound);
-        var problems = timeouts.ApplyTo(ProtocolSettings.Default).FindProblems();
+        var problems = timeouts.ApplyTo(ProtocolOptions.Default).FindProblems();
         return problems.IsEmpty ? timeouts : throw new InvalidFrameException(problems[0]);
     }
 

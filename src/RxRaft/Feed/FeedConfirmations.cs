@@ -41,7 +41,7 @@ internal sealed class FeedConfirmations(
         bool isPlanned;
         lock (gate)
         {
-            FeedAdmission.CheckCount(subscriberCount, node.State.Settings.Limits);
+            FeedAdmission.CheckCount(subscriberCount, node.State.Options.Limits);
             subscriberCount++;
             next = lastStarted + 1;
             isPlanned = isReading || lastWanted == next;
@@ -91,7 +91,7 @@ internal sealed class FeedConfirmations(
             isWanted = lastWanted > number;
         }
 
-        Plan(number + 1, confirmation is null ? node.State.Settings.HeartbeatInterval : isWanted ? TimeSpan.Zero : Interval);
+        Plan(number + 1, confirmation is null ? node.State.Options.HeartbeatInterval : isWanted ? TimeSpan.Zero : Interval);
         if (confirmation is not null) onConfirmed();
     }
 }

@@ -18,11 +18,11 @@ internal sealed class NodeFeed<TState, TCommand, TResult>
         ObserverScheduler observers)
     {
         this.node = node;
-        resultSizes = new(node.State.Settings.Limits.FeedLimit, usesAllocations: observers.IsConcurrent);
+        resultSizes = new(node.State.Options.Limits.FeedLimit, usesAllocations: observers.IsConcurrent);
         serializer = stateMachine.CommandSerializer;
-        decoded = new(node.State.Settings.Limits.FeedLimit);
+        decoded = new(node.State.Options.Limits.FeedLimit);
         Observers = observers;
-        Window = new(stateMachine.InitialState, node.State.Settings.Limits);
+        Window = new(stateMachine.InitialState, node.State.Options.Limits);
         Signal = new(observers);
         Confirmations = new(
             node, timers, () => requests.Read(() => Window.Latest.Entry.Index, requests.CreateDeadline(), CancellationToken.None),

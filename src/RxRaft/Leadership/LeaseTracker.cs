@@ -32,7 +32,7 @@ internal sealed class LeaseTracker(Func<MonotonicTime> now, IScheduler timers, O
     /// <summary>Takes the state after a step, before the effects of that step start. One call at a time.</summary>
     public void OnStep(NodeState state)
     {
-        if (state.Settings.LeaderPriority == 0) return;         // such a node runs no leader work
+        if (state.Options.LeaderPriority == 0) return;         // such a node runs no leader work
 
         var step = (Term: state.CurrentTerm, End: state.LeaseEnd.IfNone(MonotonicTime.Zero));
         if (step == lastStep) return;

@@ -6,7 +6,7 @@ namespace RxRaft.Storage;
 /// <summary>Everything in a backup except the bytes of its snapshot. formats.md describes the format.</summary>
 /// <param name="Term">The current term of the node.</param>
 /// <param name="Log">Has no entries that are also in its snapshot.</param>
-internal sealed record BackupContents(ClusterId Cluster, NodeId Node, DateTimeOffset CreatedAt, bool MayBeStale, Term Term, RaftLog Log)
+internal sealed record BackupContents(ClusterName Cluster, NodeId Node, DateTimeOffset CreatedAt, bool MayBeStale, Term Term, RaftLog Log)
 {
     private const int BatchBytes = 64 << 10;
 
@@ -52,7 +52,7 @@ internal sealed record BackupContents(ClusterId Cluster, NodeId Node, DateTimeOf
     public static BackupContents Decode(Func<StorageByteReader> readBlock)
     {
         var block   = readBlock();
-        var cluster = new ClusterId(Encoding.ASCII.GetString(block.ReadBytes(block.ReadCount(minItemLength: 1)).Span));
+        var cluster = new ClusterName(Encoding.ASCII.GetString(block.ReadBytes(block.ReadCount(minItemLength: 1)).Span));
         var (node, ticks, mayBeStale) = (new NodeId(block.ReadVarint()), unchecked((long)block.ReadVarint()), block.ReadByte() != 0);
 
         var log = new LogBuilder();

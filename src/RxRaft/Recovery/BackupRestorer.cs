@@ -8,7 +8,7 @@ namespace RxRaft.Storage;
 /// The identity file is written first, under the name <see cref="StorageFileNames.Restoring"/>, and renamed last. So no node starts on an
 /// unfinished restore, and the next restore knows that it may delete the files.
 /// </remarks>
-internal sealed class BackupRestorer(IFileSystem files, ClusterId cluster, NodeId self, int segmentBytes)
+internal sealed class BackupRestorer(IFileSystem files, ClusterName cluster, NodeId self, int segmentBytes)
 {
     /// <param name="state">Its log has no entries that are also in its snapshot.</param>
     /// <param name="snapshotChunks">The bytes of the snapshot.</param>

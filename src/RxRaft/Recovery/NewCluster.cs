@@ -80,12 +80,12 @@ internal static class NewCluster
         return new(old.Value + (2 * MaxUsualLag - lag) / TimeSpan.MillisecondsPerSecond);
     }
 
-    public static NewClusterReport Describe(string directory, ClusterId cluster, NodeId self, PersistentState state, RaftLog old) => new(
+    public static NewClusterReport Describe(string directory, ClusterName cluster, NodeId self, PersistentState state, RaftLog old) => new(
         directory, cluster.Name, state.Log.Configuration.Metadata.Identity.ToString(), self.Value, state.CurrentTerm.Value,
         old.LastIndex.Value, old.Last.Term.Value, Warnings: []);
 
     /// <summary>Creates an allocator that works on the calling thread.</summary>
-    public static SegmentAllocator CreateAllocator(IFileSystem files, ClusterId cluster, NodeId self, long segmentBytes) =>
+    public static SegmentAllocator CreateAllocator(IFileSystem files, ClusterName cluster, NodeId self, long segmentBytes) =>
         new(files, StorageReader.GetClusterChecksum(cluster), self, segmentBytes, work => work(), SegmentHeader.NewSalt);
 
     /// <summary>Adds changes to a log, makes them durable, and closes its files.</summary>

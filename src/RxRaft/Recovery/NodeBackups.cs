@@ -21,7 +21,7 @@ public static class NodeBackups
     /// </exception>
     /// <exception cref="ObjectDisposedException">The node has stopped.</exception>
     public static Task<Backup> CreateBackupAsync(
-        this RaftNode node, ClusterId cluster, bool allowStale = false, CancellationToken cancellationToken = default)
+        this RaftNode node, ClusterName cluster, bool allowStale = false, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(node);
         if (cluster == default) throw new ArgumentException("The cluster has no name", nameof(cluster));
@@ -29,7 +29,7 @@ public static class NodeBackups
         return Task.Run(() => CreateAsync(node, cluster, allowStale, cancellationToken), cancellationToken);
     }
 
-    private static async Task<Backup> CreateAsync(RaftNode node, ClusterId cluster, bool allowStale, CancellationToken cancellationToken)
+    private static async Task<Backup> CreateAsync(RaftNode node, ClusterName cluster, bool allowStale, CancellationToken cancellationToken)
     {
         var deadline = node.Runtime.Clients.CreateDeadline();
         if (!allowStale) await ReadAsync(node, cancellationToken).ConfigureAwait(false);

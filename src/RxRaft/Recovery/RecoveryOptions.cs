@@ -35,7 +35,7 @@ internal sealed record RecoveryOptions : ProbeOptions
 internal sealed record RestoreOptions : ProbeOptions
 {
     /// <summary>The name of the new cluster; by default the old one. With another, its outbox is paused.</summary>
-    public ClusterId? Cluster { get; init; }
+    public ClusterName? Cluster { get; init; }
 
     /// <summary>Whether to restore although other nodes may answer.</summary>
     public bool SkipsProbe { get; init; }

@@ -1,7 +1,7 @@
 namespace RxRaft.Storage;
 
 /// <summary>The storage of a stopped node, read without any change, and without knowing its cluster or node.</summary>
-internal sealed record StoppedStorage(string Directory, ClusterId Cluster, NodeId Node, StorageContents Contents)
+internal sealed record StoppedStorage(string Directory, ClusterName Cluster, NodeId Node, StorageContents Contents)
 {
     public PersistentState State => Contents.State;
 
@@ -56,7 +56,7 @@ internal sealed record StoppedStorage(string Directory, ClusterId Cluster, NodeI
     {
         using var directoryLock = LockExisting(files);
         var log = new LogBuilder();
-        (ClusterId Cluster, NodeId Node)? owner = null;
+        (ClusterName Cluster, NodeId Node)? owner = null;
         try
         {
             owner = StorageReader.ReadOwner(files);
@@ -71,7 +71,7 @@ internal sealed record StoppedStorage(string Directory, ClusterId Cluster, NodeI
         }
     }
 
-    private static DataDirectoryReport Describe(IFileSystem files, (ClusterId Cluster, NodeId Node)? owner, PersistentState state)
+    private static DataDirectoryReport Describe(IFileSystem files, (ClusterName Cluster, NodeId Node)? owner, PersistentState state)
     {
         var (log, configuration, metadata) = (state.Log, state.Log.Configuration, state.Log.Configuration.Metadata);
         return new(files.Directory, owner?.Cluster.Name, owner?.Node.Value)

@@ -23,7 +23,7 @@ internal sealed class ConnectionPool : IAsyncDisposable
     public ConnectionPool(RemoteClientOptions options, ClientVersion version)
     {
         this.options = options;
-        hello = NodeLink.CreateHello(options.ClusterId, version);
+        hello = NodeLink.CreateHello(options.ClusterName, version);
         reports.DeliverOn(options.Network.Workers).Subscribe(RunAndIgnoreFailure);      // a logger may block
         Loop = options.Network.StartLoop($"raft client of {options.Cluster}", Halt);
         try

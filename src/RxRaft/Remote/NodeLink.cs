@@ -39,7 +39,7 @@ internal sealed class NodeLink : IDisposable
     /// <summary>The latest connection; null before the first, and after <see cref="Reconnect"/>.</summary>
     public NodeConnection? Connection { get; private set; }
 
-    public static Proto.Hello CreateHello(ClusterId cluster, ClientVersion version)
+    public static Proto.Hello CreateHello(ClusterName cluster, ClientVersion version)
     {
         var hello = Handshake.CreateHello(cluster, self: default, peer: default);
         hello.IsClient = true;

@@ -93,6 +93,7 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IRaftClient<TState
     /// Called on any thread, also on several at once. It must not block. Set it before the first request.
     /// </remarks>
     /// <exception cref="InvalidOperationException">It is set after the client has used an answer without a check.</exception>
+    [Experimental("RXRAFT002")]
     public Action<ulong>? CheckClusterIdentity
     {
         get => sender.CheckClusterIdentity;
@@ -157,11 +158,11 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IRaftClient<TState
     /// item at a time. A slow one delays nothing else and skips nothing, until it is behind by <see cref="Limits.MaxFeedCommands"/>
     /// or <see cref="Limits.MaxFeedBytes"/>. One that throws is unsubscribed, and reported to the log or standard error.
     /// </remarks>
-    public IObservable<FeedItem<TState, TCommand, TResult>> Changes(FeedPosition? after = null, bool allowReset = true) =>
+    public IObservable<FeedItem<TState, TCommand, TResult>> ObserveChanges(FeedPosition? after = null, bool allowReset = true) =>
         feed.Observe(filter: null, after, allowReset);
 
     /// <inheritdoc/>
-    public IObservable<FeedItem<TState, TCommand, TResult>> Changes<TArgument>(
+    public IObservable<FeedItem<TState, TCommand, TResult>> ObserveChanges<TArgument>(
         FeedFilter<TState, TCommand, TResult, TArgument> filter, TArgument argument, FeedPosition? after = null,
         bool allowReset = true) =>
         feed.Observe(Encode(filter, argument), after, allowReset);
@@ -178,14 +179,14 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IRaftClient<TState
         feed.ReadAsync(Encode(filter, argument), after, allowReset, cancellationToken);
 
     /// <inheritdoc/>
-    public IAsyncEnumerable<TResult> ProposeStream(string name, Func<long, IAsyncEnumerable<TCommand>> getRemaining) =>
+    public IAsyncEnumerable<TResult> ProposeResumable(string name, Func<long, IAsyncEnumerable<TCommand>> getRemaining) =>
         streams.Resume(name, getRemaining);
 
     /// <inheritdoc/>
     public Task ForgetStreamAsync(string name, CancellationToken cancellationToken = default) => streams.Forget(name, cancellationToken);
 
-    IAsyncEnumerable<TResult> IRaftClient<TState, TCommand, TResult>.ProposeInOrder(IAsyncEnumerable<TCommand> commands) =>
-        streams.Propose(commands);
+    /// <inheritdoc/>
+    public IAsyncEnumerable<TResult> ProposeInOrder(IAsyncEnumerable<TCommand> commands) => streams.Propose(commands);
 
     void IStreamContext.ReportFailure(string stream, Exception failure) => sender.ReportObserverFailure(stream, failure);
 

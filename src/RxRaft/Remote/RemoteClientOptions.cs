@@ -53,7 +53,7 @@ public sealed record RemoteClientOptions
     internal INetwork Network { get; init; } = SocketNetwork.Default;
 
     /// <exception cref="ArgumentException">The name is invalid.</exception>
-    internal ClusterId ClusterId => new(Cluster);
+    internal ClusterName ClusterName => new(Cluster);
 
     /// <summary>Returns a sentence for each option that is wrong.</summary>
     internal IEnumerable<string> FindProblems()
@@ -71,18 +71,18 @@ public sealed record RemoteClientOptions
     internal Seq<string> FindTlsProblems(TlsOptions tls) =>
         tls is not { Certificate.HasPrivateKey: true, CertificateAuthorities.Count: > 0 }
             ? Prelude.Seq1($"{nameof(Tls)} needs a certificate with its private key, and at least one authority")
-        : FindClusterProblem() is null && NodeCertificate.FindClientProblem(tls.Certificate, ClusterId) is { } problem
+        : FindClusterProblem() is null && NodeCertificate.FindClientProblem(tls.Certificate, ClusterName) is { } problem
             ? Prelude.Seq1(problem)
         : CertificateUsage.FindProblem(tls, CertificateUsage.Client).ToSeq();
 
-    internal TlsSetup TlsSetup => new(Tls, ClusterId, "client") { FindProblems = FindTlsProblems };
+    internal TlsSetup TlsSetup => new(Tls, ClusterName, "client") { FindProblems = FindTlsProblems };
 
     /// <summary>Says why the client must not use an address; null if it may.</summary>
     internal string? FindProblem(string? address) =>
         PeerAddress.FindProblem(address ?? "", allowsAnyHost: Tls is not null || AllowPlaintext);
 
     private string? FindClusterProblem() =>
-        ClusterId.FindProblem(Cluster ?? "").Case is string problem ? $"{nameof(Cluster)} is '{Cluster}': {problem}" : null;
+        ClusterName.FindProblem(Cluster ?? "").Case is string problem ? $"{nameof(Cluster)} is '{Cluster}': {problem}" : null;
 }
 
 /// <summary>The new condition of the connection to a node.</summary>

@@ -103,7 +103,7 @@ internal sealed class ClientRequests : IRequestChannel
             return RequestOutcome<SessionId>.From(UpgradeText.RefuseInactivePart(node.State, part));
         }
 
-        var settings = node.State.Settings;
+        var settings = node.State.Options;
         var payload = new Payload.OpenSession(Ids.Next(partNumber), settings.Limits.MaxSessions)
         {
             IsOrdered = isOrdered,
@@ -114,7 +114,7 @@ internal sealed class ClientRequests : IRequestChannel
 
     /// <summary>Submits one attempt to claim a stream, with the limit of this node, and waits for its outcome.</summary>
     public Task<RequestOutcome<long>> ClaimStream(Payload.ClaimStream claim, long deadline, CancellationToken cancellationToken) =>
-        Propose<long>(claim with { MaxStreams = node.State.Settings.Limits.MaxNamedStreams }, deadline, cancellationToken);
+        Propose<long>(claim with { MaxStreams = node.State.Options.Limits.MaxNamedStreams }, deadline, cancellationToken);
 
     /// <summary>Submits one attempt of a linearizable read, and waits for its outcome.</summary>
     public Task<RequestOutcome<T>> Read<T>(Func<T> read, long deadline, CancellationToken cancellationToken)

@@ -54,7 +54,7 @@ internal static class DelayCauses
             return $"the state machine of {self} has applied {state.LastApplied}, but {state.CommitIndex} is committed";
         if (state.DurableIndex < state.Log.LastIndex) return $"the storage of {self} has not written {state.DurableIndex.Next} yet";
         if (state.Role is not Role.Leader role)
-            return $"{self} is waiting for the leader {leader}" + (state.Settings.ForwardProposals ? "" : ", and ForwardProposals is off");
+            return $"{self} is waiting for the leader {leader}" + (state.Options.ForwardProposals ? "" : ", and ForwardProposals is off");
         if (role.Requests.Transfer.Case is PendingTransfer { IsDraining: false } transfer)
             return $"{self} is transferring leadership to {transfer.Target}";
 

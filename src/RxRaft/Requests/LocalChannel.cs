@@ -28,7 +28,7 @@ internal sealed class LocalChannel<TState, TCommand, TResult>(
     public async Task<RequestOutcome<ClientSession>> OpenSession(bool isOrdered, long deadline, CancellationToken cancellationToken)
     {
         var outcome = await requests.OpenSession(part, isOrdered, deadline, cancellationToken).ContinueInline();
-        return outcome.Map(id => new ClientSession(id, node.State.Settings.SessionLifetime, CoarseTime));
+        return outcome.Map(id => new ClientSession(id, node.State.Options.SessionLifetime, CoarseTime));
     }
 
     public Task<RequestOutcome<long>> ClaimStream(
@@ -42,7 +42,7 @@ internal sealed class LocalChannel<TState, TCommand, TResult>(
     }
 
     private void Submit(ClientCommand<TResult> command) => requests.Propose(command, command.Prepared.Key is var (text, callStart)
-        ? PreparedCommand.CreateKey(text, node.State.Settings, getKeyCapacity(), getElapsedTime(), callAge: node.Now - callStart)
+        ? PreparedCommand.CreateKey(text, node.State.Options, getKeyCapacity(), getElapsedTime(), callAge: node.Now - callStart)
         : null);
 
     /// <summary>Checks the level again after a linearizable read, because this node may not know the active level yet.</summary>

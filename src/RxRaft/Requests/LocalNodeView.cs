@@ -47,7 +47,7 @@ internal sealed class LocalNodeView(NodeState bootState, Func<MonotonicTime> now
     public string DescribeDelay()
     {
         var state = State;
-        if (isInObserver && now() - state.Now > state.Settings.HeartbeatInterval)
+        if (isInObserver && now() - state.Now > state.Options.HeartbeatInterval)
             return $"an observer of ObserveTransitions() blocks the steps of {state.Self}";
 
         return DelayCauses.Describe(state, now() - MonotonicTime.Max(state.LastLeaderContact, lastStepAsLeader));

@@ -44,7 +44,7 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
     /// <param name="settings">Those of the node that proposes the attempt.</param>
     /// <param name="knownTime">See <see cref="IdempotencyKey.KnownTime"/>.</param>
     /// <param name="callAge">By the caller's clock, which may be slow. It must be measured after the known time was read.</param>
-    public static IdempotencyKey CreateKey(string text, ProtocolSettings settings, int capacity, TimeSpan knownTime, TimeSpan callAge) =>
+    public static IdempotencyKey CreateKey(string text, ProtocolOptions settings, int capacity, TimeSpan knownTime, TimeSpan callAge) =>
         new(Hash(text), settings.IdempotencyKeyLifetime, Math.Min(settings.Limits.MaxIdempotencyKeys, capacity))
         {
             KnownTime = knownTime,

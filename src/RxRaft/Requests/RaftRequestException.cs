@@ -12,7 +12,7 @@ public sealed class RaftRequestException : Exception
     /// The outcome. <see cref="RequestOutcome.Rejected"/>: nothing happened. <see cref="RequestOutcome.Unknown"/>: the request may have
     /// been executed; after a timeout, <see cref="RequestOutcome.Unknown.TimeoutCause"/> says why there was no answer. A command may
     /// still be applied after a read that does not show it, so repeat it only with the idempotency key of the first call, and within
-    /// half of <see cref="ProtocolSettings.IdempotencyKeyLifetime"/> after its start.
+    /// half of <see cref="ProtocolOptions.IdempotencyKeyLifetime"/> after its start.
     /// </summary>
     public RequestOutcome Outcome { get; }
 

@@ -11,13 +11,13 @@ internal static class NodeBoot
     public static RaftNodeOptions WithDefaults(RaftNodeOptions options)
     {
         var memoryBytes = IsRealRun(options) ? GC.GetGCMemoryInfo().TotalAvailableMemoryBytes : long.MaxValue;
-        var settings = options.Settings with
+        var settings = options.Protocol with
         {
-            Seed = options.Settings.Seed ?? unchecked((ulong)Random.Shared.NextInt64()),
-            Snapshots = options.Settings.Snapshots.FitInto(memoryBytes),
-            Limits = options.Settings.Limits.FitInto(memoryBytes),
+            Seed = options.Protocol.Seed ?? unchecked((ulong)Random.Shared.NextInt64()),
+            Snapshots = options.Protocol.Snapshots.FitInto(memoryBytes),
+            Limits = options.Protocol.Limits.FitInto(memoryBytes),
         };
-        return options with { Settings = settings };
+        return options with { Protocol = settings };
     }
 
     /// <summary>Draws the random number from which ids of this start come: of requests, of a new disk and of a new cluster.</summary>
@@ -30,7 +30,7 @@ internal static class NodeBoot
         if (options.Simulation.StartId is { } simulated) return simulated;
         if (options.Scheduler is null or LocalScheduler) return BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
 
-        var seed = Randomness.For(options.Settings.Seed ?? 0, options.Id).State;
+        var seed = Randomness.For(options.Protocol.Seed ?? 0, options.Id).State;
         return Randomness.Combine(seed, (ulong)options.Scheduler.Now.UtcTicks, recovered.Metadata?.Info.StartId ?? 0);
     }
 
@@ -38,8 +38,8 @@ internal static class NodeBoot
     public static Transition Boot(RaftNodeOptions options, PersistentState recovered, ulong startId, IReadOnlyList<PartSupport> parts)
     {
         var members = options.InitialConfiguration ?? ClusterConfiguration.Empty;
-        var minTerm = IsRealRun(options) ? options.Settings.MinTerm ?? 1 : options.Settings.MinTerm;
-        var settings = options.Settings with { MinTerm = minTerm };
+        var minTerm = IsRealRun(options) ? options.Protocol.MinTerm ?? 1 : options.Protocol.MinTerm;
+        var settings = options.Protocol with { MinTerm = minTerm };
         return Raft.Boot(
             options.Id, members, settings, recovered, startId, options.Transport.Address, options.Simulation.MaxLibraryLevel, parts);
     }

@@ -11,9 +11,9 @@ internal static class NodeOptionsValidation
     {
         ArgumentNullException.ThrowIfNull(options.Transport, nameof(options.Transport));
         ArgumentNullException.ThrowIfNull(options.Storage, nameof(options.Storage));
-        ArgumentNullException.ThrowIfNull(options.Settings, nameof(options.Settings));
-        ArgumentNullException.ThrowIfNull(options.Settings.Limits, "Settings.Limits");
-        ArgumentNullException.ThrowIfNull(options.Settings.Snapshots, "Settings.Snapshots");
+        ArgumentNullException.ThrowIfNull(options.Protocol, nameof(options.Protocol));
+        ArgumentNullException.ThrowIfNull(options.Protocol.Limits, "Settings.Limits");
+        ArgumentNullException.ThrowIfNull(options.Protocol.Snapshots, "Settings.Snapshots");
 
         var problems = FindProblems(options).ToArray();
         if (problems.Length > 0) throw new ArgumentException(string.Join("; ", problems));
@@ -22,12 +22,12 @@ internal static class NodeOptionsValidation
     private static IEnumerable<string> FindProblems(RaftNodeOptions options) =>
     [
         .. options.InitialConfiguration is { } members
-            ? options.Settings.FindProblems(options.Id, members)
-            : options.Settings.FindProblems(),
+            ? options.Protocol.FindProblems(options.Id, members)
+            : options.Protocol.FindProblems(),
         .. FindUnreachableMembers(options),
         .. FindIdProblems(options),
         .. RequestTimeouts.FindProblem(options.RequestTimeout),
-        .. MessageSizeBounds.FindProblems(options.Settings.Limits, options.Transport.MaxMessageBytes),
+        .. MessageSizeBounds.FindProblems(options.Protocol.Limits, options.Transport.MaxMessageBytes),
     ];
 
     private static IEnumerable<string> FindUnreachableMembers(RaftNodeOptions options)

@@ -36,7 +36,7 @@ internal sealed class NodeRuntime : IDisposable
         var startId = NodeBoot.DrawStartId(options, recovered);
         var boot = NodeBoot.Boot(options, recovered, startId, parts);
 
-        var queue = new RequestQueue(options.Settings.Limits);
+        var queue = new RequestQueue(options.Protocol.Limits);
         Threads = NodeThreads.Create(options, queue);
         var stopwatch = NodeClock.Start(Threads.Node);
         var bootTime = boot.State.Now;
@@ -51,7 +51,7 @@ internal sealed class NodeRuntime : IDisposable
         Senders = new SenderFilter(options.Id, options.Transport);
         View = new LocalNodeView(bootTransition.State, now);
         Clients = new ClientRequests(
-            View, queue, Threads, Threads.Internal, new(startId), options.RequestTimeout, options.Settings.HeartbeatInterval, Report);
+            View, queue, Threads, Threads.Internal, new(startId), options.RequestTimeout, options.Protocol.HeartbeatInterval, Report);
         Operators = new OperatorRequests(View, Clients.Pending, Clients.Ids, membership, operatorInputs);
         Observers = new NodeObservers(bootTransition.State, now, Threads.Timers, Threads.Observers, ReportObserverFailure);
         LeaderWork = new LeaderWorkRunner(
@@ -79,7 +79,7 @@ internal sealed class NodeRuntime : IDisposable
     public void Report(Input input) => reports.OnNext(input);
 
     /// <summary>Creates the check of these states, before <see cref="Start"/>; null if it is turned off.</summary>
-    public ReplayCheck? CreateReplayCheck(Replica replica, StateMachineProgress progress) => replayCheck = Options.Settings.ChecksReplay
+    public ReplayCheck? CreateReplayCheck(Replica replica, StateMachineProgress progress) => replayCheck = Options.Protocol.CheckReplay
         ? new(replica, View.State.Identity.Stored.ReplayDigest, Threads.StateMachine, Threads.Snapshots, progress, Report)
         : null;
 
@@ -87,7 +87,7 @@ internal sealed class NodeRuntime : IDisposable
     public void Start(StateMachineWorker stateMachine, StateMachineMonitor? monitor)
     {
         // Only a state machine and the first term use dates, so a node that needs neither does not compare clocks.
-        var usesDates = monitor is not null || bootTransition.State.Settings.MinTerm > 0;
+        var usesDates = monitor is not null || bootTransition.State.Options.MinTerm > 0;
         if (usesDates && wallClock is not null) bootTransition = WallClocks.OnStart(bootTransition, wallClock.Start);
 
         var stateMachineWork = new SingleSubscriberBuffer<StateMachineWorkItem>();

@@ -26,8 +26,8 @@ public sealed record RaftNodeOptions
     /// <remarks>Use one with <see cref="RaftNode.GetPart"/>. A node must have every part that was ever active in its cluster.</remarks>
     public IReadOnlyList<RaftPart> Parts { get; init; } = [];
 
-    /// <summary>Timeouts and limits; by default <see cref="ProtocolSettings.Default"/>.</summary>
-    public ProtocolSettings Settings { get; init; } = ProtocolSettings.Default;
+    /// <summary>Timeouts and limits; by default <see cref="ProtocolOptions.Default"/>.</summary>
+    public ProtocolOptions Protocol { get; init; } = ProtocolOptions.Default;
 
     /// <summary>
     /// The time after which a proposal or read, with all its retries, ends as <see cref="RequestOutcome.Unknown"/> with the cause. Above 0,
@@ -53,7 +53,7 @@ public sealed record RaftNodeOptions
     /// Commands are skipped so that the checks take about 2 % of the time. A state of more than 100,000 values is only checked for changes
     /// in place.
     /// </remarks>
-    public bool ChecksDeterminism { get; init; } = "Development".Equals(
+    public bool CheckDeterminism { get; init; } = "Development".Equals(
         Environment.GetEnvironmentVariable("DOTNET_ENVIRONMENT") ?? Environment.GetEnvironmentVariable("ASPNETCORE_ENVIRONMENT"),
         StringComparison.OrdinalIgnoreCase);
 

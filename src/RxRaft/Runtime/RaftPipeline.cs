@@ -71,7 +71,7 @@ public static class RaftPipeline
                 return inputs.Scan(boot, (last, input) => step(last.State, input)).Subscribe(steps);
             }).Publish();
 
-            var mergeLimit = Math.Max(EffectRunner.MinMergeLimit, boot.State.Settings.Limits.BacklogLimit / 16);
+            var mergeLimit = Math.Max(EffectRunner.MinMergeLimit, boot.State.Options.Limits.BacklogLimit / 16);
             var effectResults = EffectRunner.RunEffects(transitions, perform, inputQueue, mergeLimit);
 
             // Ticks subscribe after Connect and miss the first `boot`, so they get its deadline.

@@ -31,7 +31,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         nextRevisions = queries.Values.Where(query => query.GetRevision is not null).ToDictionary(
             query => query.Name, query => new ChangeSignal(node.Feed.Signal, () => query.GetRevision!(node.LatestState.State)));
         createCommandReply = outcome => outcome.HasResult ? CreateResult(outcome.GetResult()) : CreateFailure(outcome);
-        var encoder = new ChangeEncoder<TResult>(node.StateMachine.ResultSerializer, MaxFrameBytes, node.State.Settings.Limits.FeedLimit);
+        var encoder = new ChangeEncoder<TResult>(node.StateMachine.ResultSerializer, MaxFrameBytes, node.State.Options.Limits.FeedLimit);
         feed = new(node.Feed, node.StateMachine.StateSerializer, encoder, MaxFrameBytes);
 
         // The subscription ends with the node. It begins on demand, because the connections use only one of the handlers for it.
@@ -212,7 +212,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
     private async Task<Func<Reply>> OpenSessionAsync(bool isOrdered, CancellationToken cancellationToken)
     {
         var outcome = await Requests.OpenSession(node.Part, isOrdered, Requests.CreateDeadline(), cancellationToken).ContinueInline();
-        var lifetime = (uint)node.State.Settings.SessionLifetime.TotalMilliseconds;
+        var lifetime = (uint)node.State.Options.SessionLifetime.TotalMilliseconds;
         return () => outcome is RequestOutcome<SessionId>.Applied(var id)
             ? new() { Session = new() { ClusterIdentity = ClusterIdentity, Id = id.Value, LifetimeMs = lifetime } }
             : CreateFailure(outcome);
@@ -264,7 +264,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
 
         // The leader checks the size, too. But a follower may be unable to forward the command, and its outcome would stay unknown.
         var prepared = Prepare(command);
-        if (node.State.Settings.Limits.MaxCommandBytes is var limit && prepared.Bytes.Length > limit)
+        if (node.State.Options.Limits.MaxCommandBytes is var limit && prepared.Bytes.Length > limit)
             throw Reject(
                 $"the command has {prepared.Bytes.Length} bytes, and {nameof(Limits.MaxCommandBytes)} is {limit}", RejectionCause.TooLarge);
 
@@ -295,7 +295,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
 
         var request = new RequestId(new(command.Session.Id), command.Sequence);
         IdempotencyKey? key = command.Key is { } sent
-            ? PreparedCommand.CreateKey(sent.Text, node.State.Settings, node.KeyCapacity, new(sent.KnownTime), new(sent.CallAge))
+            ? PreparedCommand.CreateKey(sent.Text, node.State.Options, node.KeyCapacity, new(sent.KnownTime), new(sent.CallAge))
             : null;
         var attempt = new RemoteCommand<TResult>(request, target, createCommandReply)
         {

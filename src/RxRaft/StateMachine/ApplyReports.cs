@@ -32,7 +32,7 @@ internal static class ApplyReports
         $"the log up to {index} now gives {PartLevel.Describe(part)} another state than before the restart. "
             + "Apply, InitialState or a serializer has changed without a feature level, or is not deterministic. "
             + "Restart the node with the release that it ran before. If that release was the faulty one, replace the node instead. "
-            + $"To accept the other state instead, start it once with {nameof(ProtocolSettings.ChecksReplay)}=false");
+            + $"To accept the other state instead, start it once with {nameof(ProtocolOptions.CheckReplay)}=false");
 
     private static string GetAdvice(Exception failure) =>
         failure is StorageCorruptionException ? "It waits for a snapshot from the leader"

@@ -17,7 +17,7 @@ namespace RxRaft;
 /// <param name="trials">Gets the states whose level could rise.</param>
 internal sealed class StateMachineWorker(
     Replica replica, IStorage storage, PendingRequests requests, IScheduler scheduler, IScheduler snapshotScheduler,
-    ProtocolSettings settings, StateMachineProgress progress, UpgradeTrials trials)
+    ProtocolOptions settings, StateMachineProgress progress, UpgradeTrials trials)
 {
     private readonly SnapshotWorker snapshots = new(storage, snapshotScheduler);
     private readonly DigestWorker digests = new(snapshotScheduler);
@@ -37,7 +37,7 @@ internal sealed class StateMachineWorker(
         var applier = new EntryApplier<TState, TCommand, TResult>(
             stateMachine, requests, states, progress, scheduler, feed: null, new(Limits.Default.IdempotencyLimit, new()));
         var trials = new UpgradeTrials(snapshotScheduler, scheduler, () => MonotonicTime.Zero, report: _ => { });
-        return new(new(requests, applier), storage, requests, scheduler, snapshotScheduler, ProtocolSettings.Default, progress, trials);
+        return new(new(requests, applier), storage, requests, scheduler, snapshotScheduler, ProtocolOptions.Default, progress, trials);
     }
 
     /// <returns>The results, such as <see cref="Input.Applied"/>; fails when an invariant is broken.</returns>

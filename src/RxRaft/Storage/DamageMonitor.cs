@@ -6,7 +6,7 @@ namespace RxRaft.Storage;
 /// <summary>Finds damage in the files of a running node, before a restart or another node needs them.</summary>
 /// <param name="runInBackground">Runs actions soon, one after the other.</param>
 internal sealed class DamageMonitor(
-    IFileSystem files, ClusterId cluster, NodeId self, LogWriter log, SnapshotStore snapshots, Action<Action> runInBackground)
+    IFileSystem files, ClusterName cluster, NodeId self, LogWriter log, SnapshotStore snapshots, Action<Action> runInBackground)
 {
     private const int TooManyFilesInSystem = 23, TooManyFilesInProcess = 24;        // ENFILE and EMFILE
 

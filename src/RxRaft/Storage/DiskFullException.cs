@@ -7,6 +7,7 @@ namespace RxRaft.Storage;
 /// <param name="message">What did not fit, and where.</param>
 /// <param name="cause">The error of the operating system, if there was one.</param>
 /// <remarks>See <see cref="IStorage.DiskSpace"/> for the operations that may fail with it.</remarks>
+[Experimental("RXRAFT001")]
 public sealed class DiskFullException(string message, Exception? cause = null) : IOException(message, cause)
 {
     /// <summary>Whether an error of the operating system means that the disk is full, or that a quota is reached.</summary>

@@ -41,7 +41,7 @@ public sealed class FileStorage : IStorage, IDisposable
     private PersistentState? recoveredState;
     private int disposed;
 
-    private FileStorage(IFileSystem files, ClusterId cluster, NodeId self, FileStorageOptions options)
+    private FileStorage(IFileSystem files, ClusterName cluster, NodeId self, FileStorageOptions options)
     {
         backgroundWorker = new($"raft storage {self}, background", workItems =>
         {
@@ -90,7 +90,7 @@ public sealed class FileStorage : IStorage, IDisposable
     /// An option is out of range, and the message names each such option and its value; or the cluster, node or
     /// directory is missing.
     /// </exception>
-    public static FileStorage Open(string directory, ClusterId cluster, NodeId self, FileStorageOptions? options = null)
+    public static FileStorage Open(string directory, ClusterName cluster, NodeId self, FileStorageOptions? options = null)
     {
         ArgumentException.ThrowIfNullOrEmpty(directory);
         if (cluster == default) throw new ArgumentException("The cluster has no name", nameof(cluster));

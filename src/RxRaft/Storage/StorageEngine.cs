@@ -21,7 +21,7 @@ internal sealed class StorageEngine : IDisposable
     private int completedCount;                             // completed items of the current batch
 
     private StorageEngine(
-        IFileSystem files, IDisposable directoryLock, ClusterId cluster, NodeId self, FileStorageOptions options,
+        IFileSystem files, IDisposable directoryLock, ClusterName cluster, NodeId self, FileStorageOptions options,
         Action<Action> runInBackground, Func<ulong> createSalt)
     {
         (this.files, this.directoryLock) = (files, directoryLock);
@@ -73,7 +73,7 @@ internal sealed class StorageEngine : IDisposable
     /// <exception cref="StorageCorruptionException">A file is damaged.</exception>
     /// <exception cref="StorageFailureException">A file cannot be read or written.</exception>
     public static StorageEngine Open(
-        IFileSystem files, ClusterId cluster, NodeId self, FileStorageOptions options, Action<Action> runInBackground,
+        IFileSystem files, ClusterName cluster, NodeId self, FileStorageOptions options, Action<Action> runInBackground,
         Func<ulong> createSalt)
     {
         IDisposable? directoryLock = null;

@@ -3,7 +3,7 @@ namespace RxRaft.Storage;
 /// <summary>Prepares a directory for writing: creates the storage, or removes what a crash has left behind.</summary>
 /// <param name="deleteObsolete">Deletes a file that does no harm if it stays.</param>
 internal sealed class StorageInitializer(
-    IFileSystem files, ClusterId cluster, NodeId self, SegmentAllocator segmentAllocator, Action<string> deleteObsolete)
+    IFileSystem files, ClusterName cluster, NodeId self, SegmentAllocator segmentAllocator, Action<string> deleteObsolete)
 {
     /// <summary>Returns the contents of the storage, all of them durable, and the segment to write to.</summary>
     public (StorageContents Contents, LogSegment ActiveSegment) OpenOrCreate(bool allowOldCopy)

@@ -8,6 +8,7 @@ namespace RxRaft;
 /// the time in which the machine is suspended, and on Linux so do its timers. A leader keeps its lease in the same way (§6.4.1).
 /// Work that blocks delays all other timers, and an exception that escapes from it ends the process.
 /// </remarks>
+[Experimental("RXRAFT002")]
 public sealed class LeaseScheduler : LocalScheduler, IDisposable
 {
     private readonly EventLoop thread;

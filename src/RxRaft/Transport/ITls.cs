@@ -4,7 +4,7 @@ namespace RxRaft.Transport;
 /// <param name="Options">Null if the user has given none.</param>
 /// <param name="Cluster">The cluster that the certificates of the other side must name.</param>
 /// <param name="Owner">For the names of threads.</param>
-internal sealed record TlsSetup(TlsOptions? Options, ClusterId Cluster, string Owner)
+internal sealed record TlsSetup(TlsOptions? Options, ClusterName Cluster, string Owner)
 {
     /// <summary>Says why the owner cannot use new certificates, apart from their dates and their trust.</summary>
     public Func<TlsOptions, Seq<string>> FindProblems { get; init; } = _ => [];

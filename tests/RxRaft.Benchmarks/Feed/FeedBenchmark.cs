@@ -40,7 +40,7 @@ internal static class FeedBenchmark
         {
             var subscribers = Enumerable.Range(0, Subscriptions).Select(_ => new Subscriber()).ToList();
             using var subscriptions = new CompositeDisposable(
-                subscribers.Select((subscriber, i) => clients[i % Connections].Changes(allowReset: false).Subscribe(subscriber)));
+                subscribers.Select((subscriber, i) => clients[i % Connections].ObserveChanges(allowReset: false).Subscribe(subscriber)));
             await Task.WhenAll(subscribers.Select(subscriber => subscriber.Started));
 
             var (watch, next) = (Stopwatch.StartNew(), 0);

@@ -11,9 +11,9 @@ internal static class ClientScenario
 
     /// <summary>Creates leader S1. Its whole log is durable, committed and applied. Only as many voters as needed have replied.</summary>
     public static NodeState CreateLeader(
-        ulong term = 4, ClusterConfiguration? cluster = null, RaftLog? log = null, ProtocolSettings? settings = null)
+        ulong term = 4, ClusterConfiguration? cluster = null, RaftLog? log = null, ProtocolOptions? settings = null)
     {
-        var leader = Given.Leader(term, cluster, log) with { Settings = settings ?? Given.Settings };
+        var leader = Given.Leader(term, cluster, log) with { Options = settings ?? Given.Settings };
         leader = leader.Persisted().State;
         foreach (var voter in leader.Configuration.MemberSet)
             if (leader.CommitIndex < leader.LastLog.Index && voter != S1) leader = leader.AcknowledgedBy(voter);

@@ -12,7 +12,7 @@ internal static class FailoverScenario
             .Receive(S3, Messages.Heartbeat(3) with { Sender = CreateInfo(S3, leaseReads) }, atMs).State;
 
     public static NodeInfo CreateInfo(NodeId node, bool leaseReads) =>
-        FoundedCluster.GetInfo(node, Given.Settings with { LeaseReads = leaseReads });
+        FoundedCluster.GetInfo(node, Given.Settings with { UseLeaseReads = leaseReads });
 
     public static PreVote EarlyPreVote(LogPosition lastLog = default) => Messages.PreVote(3, lastLog) with { IsEarly = true };
 

@@ -11,7 +11,7 @@ namespace RxRaft.Tests;
 /// </remarks>
 internal static class RandomSchedules
 {
-    private static readonly ProtocolSettings Settings = Given.Settings with
+    private static readonly ProtocolOptions Settings = Given.Settings with
     {
         Snapshots = new() { Entries = 1, TrailingEntries = 1 },
         Limits = new() { SnapshotChunkBytes = 2, MaxInflightChunks = 2 },

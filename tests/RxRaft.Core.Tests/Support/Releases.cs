@@ -11,7 +11,7 @@ internal static class Releases
 
     /// <summary>All members get these state machines, and pass their trials.</summary>
     public static NodeState Deploy(this NodeState state, params PartSupport[] parts) => Seq(S1, S2, S3).Fold(state, (current, member) =>
-        current.WithMember(member, info => info with { Parts = parts, UpgradeTrial = TrialResult.Passed }));
+        current.WithMember(member, info => info with { Parts = parts, UpgradeTrial = UpgradeTrialResult.Passed }));
 
     public static NodeState WithLimitAtS3(this NodeState state, int? limit) =>
         state.WithMember(S3, info => info with { FeatureLevelLimit = limit });

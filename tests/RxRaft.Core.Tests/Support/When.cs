@@ -15,7 +15,7 @@ internal static class When
     /// <inheritdoc cref="Receive"/>
     public static Input.Receive CreateReceive(this NodeState state, NodeId from, RaftMessage message)
     {
-        var known = state.FindInfo(from).IfNone(() => FoundedCluster.GetInfo(from, state.Settings));
+        var known = state.FindInfo(from).IfNone(() => FoundedCluster.GetInfo(from, state.Options));
         return new(from, message.Sender == NodeInfo.None ? message with { Sender = known } : message);
     }
 
@@ -84,7 +84,7 @@ internal static class When
     public static MonotonicTime GetStepDownTime(this NodeState leader) => leader.GetQuorumDeadline((Role.Leader)leader.Role);
 
     /// <summary>The node crashes and starts again. By default, all its writes were durable.</summary>
-    public static Transition Restart(this NodeState state, PersistentState? storage = null, ProtocolSettings? settings = null) => Raft.Boot(
-        state.Self, ClusterConfiguration.Empty, settings ?? state.Settings, storage ?? Given.StorageOf(state),
+    public static Transition Restart(this NodeState state, PersistentState? storage = null, ProtocolOptions? settings = null) => Raft.Boot(
+        state.Self, ClusterConfiguration.Empty, settings ?? state.Options, storage ?? Given.StorageOf(state),
         startId: state.Identity.Info.StartId + 100);
 }

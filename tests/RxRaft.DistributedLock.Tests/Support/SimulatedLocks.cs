@@ -76,7 +76,7 @@ internal sealed class SimulatedLocks : IDisposable
         task.GetAwaiter().GetResult();
     }
 
-    public bool RunUntil(Func<bool> condition, TimeSpan limit) => Cluster.RunUntil(_ =>
+    public bool RunUntil(Func<bool> condition, TimeSpan limit) => Cluster.TryRunUntil(_ =>
     {
         foreach (var process in processes)
         {

@@ -2,7 +2,6 @@ using System.Diagnostics.Metrics;
 using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using RxRaft.DistributedLock;
 using RxRaft.Hosting;
 
 namespace RxRaft.Documentation;
@@ -62,7 +61,7 @@ public sealed class ReferenceTests
 
     private static IEnumerable<string> DescribeOption(PropertyInfo option, object? value, string prefix)
     {
-        if (value is ProtocolSettings) return DescribeOptions(value, prefix);       // they have no section of their own
+        if (value is ProtocolOptions) return DescribeOptions(value, prefix);       // they have no section of their own
 
         var heading = $"{(prefix == "" ? "##" : "###")} {prefix}{option.Name}";
         string[] text = [Docstrings.Read(option, "summary"), Docstrings.Read(option, "remarks")];

@@ -74,7 +74,7 @@ public abstract class ClientContract : IDisposable
         using var hot = new Subject<string>();
         Task[] calls =
         [
-            client.ProposeAsync("a"), hot.ProposeTo(client).ToTask(), client.ReadStaleAsync(Count), client.ForgetStreamAsync("file"),
+            client.ProposeAsync("a"), client.ProposeInOrder(hot).ToTask(), client.ReadStaleAsync(Count), client.ForgetStreamAsync("file"),
             client.Observe(Count).FirstAsync(count => count.Result == 2).ToTask(), client.ReadChangesAsync().FirstAsync().AsTask(),
         ];
         hot.OnNext("b");
@@ -91,10 +91,10 @@ public abstract class ClientContract : IDisposable
     {
         await Start();
 
-        await client.ProposeStream("file", count => Observable.Range((int)count, 2).Select(n => $"{n}")).Timeout(MaxWait).ToTask();
-        await client.ProposeStream("file", count => AsyncEnumerable.Repeat($"{count}", 1)).ToListAsync();
+        await client.ProposeResumable("file", count => Observable.Range((int)count, 2).Select(n => $"{n}")).Timeout(MaxWait).ToTask();
+        await client.ProposeResumable("file", count => AsyncEnumerable.Repeat($"{count}", 1)).ToListAsync();
         await client.ForgetStreamAsync("file");
-        await client.ProposeStream("file", count => AsyncEnumerable.Repeat($"{count}", 1)).ToListAsync();
+        await client.ProposeResumable("file", count => AsyncEnumerable.Repeat($"{count}", 1)).ToListAsync();
 
         Assert.Equal(Array("0", "1", "2", "0"), await client.ReadStateAsync());
     }
@@ -105,7 +105,7 @@ public abstract class ClientContract : IDisposable
         await Start("a", "b");
         var counts = await Record(client.States.Select(latest => latest.State.Count));
 
-        await AsyncEnumerable.Repeat("c", 48).ProposeTo(client).ToListAsync();
+        await client.ProposeInOrder(AsyncEnumerable.Repeat("c", 48)).ToListAsync();
         await ServingCluster.WaitUntil(() => counts.Contains(50));
 
         Assert.Equal(2, counts.First());
@@ -131,8 +131,8 @@ public abstract class ClientContract : IDisposable
     public async Task Feed_has_the_state_and_then_every_command_that_its_filter_includes()
     {
         await Start("a1", "b1");
-        var all = await Record(client.Changes().Where(item => item is not Item.CaughtUp));
-        var part = await Record(client.Changes(Part, 'a').Where(item => item is not Item.CaughtUp));
+        var all = await Record(client.ObserveChanges().Where(item => item is not Item.CaughtUp));
+        var part = await Record(client.ObserveChanges(Part, 'a').Where(item => item is not Item.CaughtUp));
 
         await client.ProposeAsync("b2");
         await client.ProposeAsync("a2");
@@ -155,7 +155,7 @@ public abstract class ClientContract : IDisposable
         await AssertRejected(
             RejectionCause.InvalidRequest, "has no query 'other': pass it to ServeClients",
             client.ReadAsync(query), client.ReadStaleAsync(query), client.Observe(query).ToTask(),
-            client.Changes(filter, 0).ToTask(), client.ReadChangesAsync(filter, 0).FirstAsync().AsTask());
+            client.ObserveChanges(filter, 0).ToTask(), client.ReadChangesAsync(filter, 0).FirstAsync().AsTask());
     }
 
     [Fact]
@@ -172,7 +172,7 @@ public abstract class ClientContract : IDisposable
     [InlineData(false)]
     public async Task Disposal_completes_observations_and_ends_requests(bool hasStarted)
     {
-        Task[] ends = [client.States.Count().ToTask(), client.Changes().Count().ToTask(), client.ReadChangesAsync().CountAsync().AsTask()];
+        Task[] ends = [client.States.Count().ToTask(), client.ObserveChanges().Count().ToTask(), client.ReadChangesAsync().CountAsync().AsTask()];
         if (hasStarted) await Start("a");
 
         await ((IAsyncDisposable)application).DisposeAsync();

@@ -38,7 +38,7 @@ public sealed class ClientVersionTests : IAsyncLifetime
         await UpgradeTo(new NewShop());
 
         Assert.Equal(new(1, new OldShop.Aisle()), await client.ProposeAsync(new()));
-        Assert.Equal(3, (await Observable.Repeat(new OldShop.Order(), 2).ProposeTo(client)).Count);
+        Assert.Equal(3, (await client.ProposeInOrder(Observable.Repeat(new OldShop.Order(), 2))).Count);
         Assert.Equal(3, (await client.ReadAsync(OldShop.List))[0].Count);
         Assert.Equal(3, (await client.ReadStaleAsync(OldShop.List)).Result[0].Count);
         Assert.Equal(3, (await client.ReadStateAsync()).Count);
@@ -57,7 +57,7 @@ public sealed class ClientVersionTests : IAsyncLifetime
         await AssertRejected(RejectionCause.ClientTooOld, client.ProposeAsync(new()));
         await AssertRejected(RejectionCause.ClientTooOld, client.ReadStaleAsync(OldShop.List));
         await AssertRejected(RejectionCause.ClientTooOld, client.States.FirstAsync().ToTask());
-        var results = Observable.Return(new OldShop.Order()).ProposeTo(client);
+        var results = client.ProposeInOrder(Observable.Return(new OldShop.Order()));
         var stream = await Assert.ThrowsAsync<CommandStreamException>(() => results.ToTask());
 
         Assert.Equal((0, 0), (stream.AppliedCount, stream.UncertainCount));
@@ -140,7 +140,7 @@ public sealed class ClientVersionTests : IAsyncLifetime
         await Task.WhenAll(
             leaving.ReadStateAsync(), cluster.Connect(new NewShop()).ReadStateAsync(), cluster.Connect(new NewShop()).ReadStateAsync());
 
-        var expected = new RaftClientStatus(ProgramVersion.Application, "", "", MinFeatureLevel: 1, MaxFeatureLevel: 1, Count: 1);
+        var expected = new ClientStatus(ProgramVersion.Application, "", "", MinFeatureLevel: 1, MaxFeatureLevel: 1, Count: 1);
         Assert.Equal(
             [expected, expected with { MaxFeatureLevel = 2, Count = 2 }],
             ClientStatuses.Describe(clients).Select(client => client with { ApplicationVersion = "", Version = "" }));
@@ -160,7 +160,7 @@ public sealed class ClientVersionTests : IAsyncLifetime
     [Fact]
     public void Status_counts_a_client_once_and_keeps_the_oldest_of_many_versions()
     {
-        var ofOneNode = Enumerable.Range(1, 100).Select(level => new RaftClientStatus("a", "1", "1", 1, 101 - level, Count: 2)).ToList();
+        var ofOneNode = Enumerable.Range(1, 100).Select(level => new ClientStatus("a", "1", "1", 1, 101 - level, Count: 2)).ToList();
 
         var combined = ClientStatuses.Combine([.. ofOneNode, .. ofOneNode.Select(client => client with { Count = 1 })]);
 

@@ -79,9 +79,9 @@ public sealed class RemoteClientTests
         var (first, second) = (cluster.Connect(), cluster.Connect());
         var commands = Enumerable.Range(0, 3_000).Select(KeyValueCommand (number) => new Append("x", $"{number % 7}"));
 
-        await first.ProposeStream("import", applied => commands.Skip((int)applied).ToAsyncEnumerable()).Take(10).CountAsync();
+        await first.ProposeResumable("import", applied => commands.Skip((int)applied).ToAsyncEnumerable()).Take(10).CountAsync();
         await first.DisposeAsync();
-        var import = second.ProposeStream("import", applied => commands.Skip((int)applied).ToObservable(), bufferSize: 16);
+        var import = second.ProposeResumable("import", applied => commands.Skip((int)applied).ToObservable(), bufferSize: 16);
         await import.Count();
 
         Assert.Equal(string.Concat(Enumerable.Range(0, 3_000).Select(number => number % 7)), await second.ReadAsync(GetValue, "x"));
@@ -96,7 +96,7 @@ public sealed class RemoteClientTests
         var (client, resultCount, isOver) = (cluster.Connect(), 0, false);
         var commands = Enumerable.Range(1, int.MaxValue).TakeWhile(_ => !Volatile.Read(ref isOver))
             .Select(number => new Put("x", $"{number}"));
-        var stream = commands.ToAsyncEnumerable().ProposeTo(client)
+        var stream = client.ProposeInOrder(commands.ToAsyncEnumerable())
             .AllAsync(previous => previous.IfNone("0") == $"{Interlocked.Increment(ref resultCount) - 1}").AsTask();
 
         for (var round = 0; round < 2; round++)
@@ -120,7 +120,7 @@ public sealed class RemoteClientTests
         var client = cluster.Connect();
         Append[] commands = [new("x", "a"), new("x", new('b', 100)), new("x", "c")];
 
-        var failure = await Assert.ThrowsAsync<CommandStreamException>(() => commands.ToObservable().ProposeTo(client).ToTask());
+        var failure = await Assert.ThrowsAsync<CommandStreamException>(() => client.ProposeInOrder(commands.ToObservable()).ToTask());
 
         Assert.Equal(1, failure.AppliedCount);
         Assert.Equal("a", await client.ProposeAsync(new Append("x", "d")));
@@ -131,7 +131,7 @@ public sealed class RemoteClientTests
     {
         await using var cluster = new ServingCluster(1).StartAll();
         var client = cluster.Connect();
-        var stream = Observable.Never<KeyValueCommand>().ProposeTo(client).ToTask();
+        var stream = client.ProposeInOrder(Observable.Never<KeyValueCommand>()).ToTask();
 
         await client.DisposeAsync();
 
@@ -240,7 +240,7 @@ public sealed class RemoteClientTests
     public void Repetition_that_reaches_the_cluster_after_the_lifetime_of_its_key_is_not_applied_again()
     {
         var lifetime = TimeSpan.FromMilliseconds(200);
-        var cluster = new VirtualServingCluster(1, ProtocolSettings.Paper with { IdempotencyKeyLifetime = lifetime });
+        var cluster = new VirtualServingCluster(1, ProtocolOptions.Paper with { IdempotencyKeyLifetime = lifetime });
         var transport = cluster.Members[0].Transport;
         var (serve, client) = (transport.Clients.Handler, cluster.Connect());
         cluster.Run(client.ProposeAsync(new Put("x", "")));
@@ -259,7 +259,7 @@ public sealed class RemoteClientTests
     public void New_key_is_applied_after_the_cluster_has_forgotten_others()
     {
         var lifetime = TimeSpan.FromMilliseconds(100);
-        var cluster = new VirtualServingCluster(1, ProtocolSettings.Paper with { IdempotencyKeyLifetime = lifetime });
+        var cluster = new VirtualServingCluster(1, ProtocolOptions.Paper with { IdempotencyKeyLifetime = lifetime });
         var client = cluster.Connect(options => options with { SilenceTimeout = MaxWait });       // no pings bring the time
         cluster.Run(client.ProposeAsync(new Append("x", "a"), "old"));
         cluster.Run(5 * lifetime);
@@ -285,7 +285,7 @@ public sealed class RemoteClientTests
     public void Idle_client_opens_a_new_session_before_the_old_one_expires()
     {
         var lifetime = TimeSpan.FromMilliseconds(100);
-        var cluster = new VirtualServingCluster(1, ProtocolSettings.Paper with { SessionLifetime = lifetime });
+        var cluster = new VirtualServingCluster(1, ProtocolOptions.Paper with { SessionLifetime = lifetime });
         var client = cluster.Connect();
         cluster.Run(client.ProposeAsync(new Append("x", "a")));
         cluster.Run(lifetime);
@@ -302,7 +302,7 @@ public sealed class RemoteClientTests
     {
         await using var cluster = new ServingCluster(1).StartAll();
         var (client, commands) = (cluster.Connect(), Channel.CreateUnbounded<KeyValueCommand>());
-        await using var results = commands.Reader.ReadAllAsync().ProposeTo(client).GetAsyncEnumerator();
+        await using var results = client.ProposeInOrder(commands.Reader.ReadAllAsync()).GetAsyncEnumerator();
         commands.Writer.TryWrite(new Append("x", "a"));
         await results.MoveNextAsync();
         await cluster.StopAndRestoreEmptyBackup(S1);
@@ -475,7 +475,7 @@ public sealed class RemoteClientTests
         await using var cluster = new ServingCluster(2) { ServesClients = false }.StartAll();
         var client = cluster.Connect();
 
-        await AssertRejected("call ServeClients", client.Changes().FirstAsync().ToTask().WaitAsync(MaxWait));
+        await AssertRejected("call ServeClients", client.ObserveChanges().FirstAsync().ToTask().WaitAsync(MaxWait));
         await AssertRejected("call ServeClients", client.Observe(GetValue, "x").FirstAsync().ToTask().WaitAsync(MaxWait));
     }
 

@@ -24,7 +24,7 @@ public sealed class RemoteFeedTests
     {
         await using var cluster = Start(new(3));
         var client = cluster.Connect(new Lines());
-        var items = await SubscribeAsync(client.Changes());
+        var items = await SubscribeAsync(client.ObserveChanges());
         using var stop = new CancellationTokenSource();
         var callers = Task.WhenAll(Enumerable.Range(0, 8).Select(caller => Task.Run(async () =>
         {
@@ -62,12 +62,12 @@ public sealed class RemoteFeedTests
         }
 
         var writer = cluster.Connect(new Lines());
-        var start = (await writer.Changes().FirstAsync()).Position;
+        var start = (await writer.ObserveChanges().FirstAsync()).Position;
         foreach (var line in "abcd") await writer.ProposeAsync($"{line}");
 
         var client = cluster.Connect(new Lines(), options => options with { Addresses = [$"{cluster.Addresses[S1]}"] });
 
-        Assert.Equal(["a", "b", "c", "d"], GetCommands(await ReadUntilCaughtUpAsync(client.Changes(start, allowReset: false))));
+        Assert.Equal(["a", "b", "c", "d"], GetCommands(await ReadUntilCaughtUpAsync(client.ObserveChanges(start, allowReset: false))));
     }
 
     [Fact]
@@ -75,13 +75,13 @@ public sealed class RemoteFeedTests
     {
         await using var cluster = Start(new(1) { ConfigureNode = KeepTwo });
         var client = cluster.Connect(new Lines());
-        var start = (await client.Changes().FirstAsync()).Position;
+        var start = (await client.ObserveChanges().FirstAsync()).Position;
         foreach (var line in "abc") await client.ProposeAsync($"{line}");
 
-        var reset = Assert.IsType<Item.Reset>(await client.Changes(start).FirstAsync());
+        var reset = Assert.IsType<Item.Reset>(await client.ObserveChanges(start).FirstAsync());
 
         Assert.Equal((ResetCause.TooOld, 3), (reset.Cause, reset.State.Count));
-        await AssertRejectedAsync(RejectionCause.ResetRequired, client.Changes(start, allowReset: false));
+        await AssertRejectedAsync(RejectionCause.ResetRequired, client.ObserveChanges(start, allowReset: false));
     }
 
     [Fact]
@@ -90,7 +90,7 @@ public sealed class RemoteFeedTests
         await using var cluster = Start(new(1));
         var client = cluster.Connect(new Lines());
         await client.ProposeAsync("old");
-        var items = await SubscribeAsync(client.Changes());
+        var items = await SubscribeAsync(client.ObserveChanges());
 
         await cluster.StopAndRestoreEmptyBackup(S1);
         cluster.Start(S1, new Lines());
@@ -109,7 +109,7 @@ public sealed class RemoteFeedTests
         foreach (var line in lines) await client.ProposeAsync(line);
 
         // Together they exceed what a connection serializes ahead.
-        var resets = await Task.WhenAll(Enumerable.Range(0, 5).Select(_ => client.Changes().FirstAsync().ToTask())).WaitAsync(MaxWait);
+        var resets = await Task.WhenAll(Enumerable.Range(0, 5).Select(_ => client.ObserveChanges().FirstAsync().ToTask())).WaitAsync(MaxWait);
 
         Assert.All(resets, reset => Assert.True(lines.SequenceEqual(Assert.IsType<Item.Reset>(reset).State)));
     }
@@ -125,7 +125,7 @@ public sealed class RemoteFeedTests
         cluster.Start(S1, new Lines(), blocking);
         var client = cluster.Connect(new Lines());
         await client.ProposeAsync("a");
-        var items = ReadUntilCaughtUpAsync(client.Changes(blocking, 0));
+        var items = ReadUntilCaughtUpAsync(client.ObserveChanges(blocking, 0));
         await WaitUntil(() => Volatile.Read(ref calls) == 1);       // the first fragment has been sent
 
         await cluster.Stop(S1);
@@ -141,11 +141,11 @@ public sealed class RemoteFeedTests
     {
         await using var cluster = Start(new(1));
         var client = cluster.Connect(new Lines());
-        var start = (await client.Changes().FirstAsync()).Position;
+        var start = (await client.ObserveChanges().FirstAsync()).Position;
         await Assert.ThrowsAsync<ResultLostException>(() => client.ProposeAsync(""));
         await client.ProposeAsync("a");
 
-        var applied = (await ReadUntilCaughtUpAsync(client.Changes(start))).OfType<Item.Applied>().ToList();
+        var applied = (await ReadUntilCaughtUpAsync(client.ObserveChanges(start))).OfType<Item.Applied>().ToList();
 
         Assert.Equal([("", false), ("a", true)], applied.Select(item => (item.Command, item.HasResult)));
         Assert.Throws<ResultLostException>(() => applied[0].Result);
@@ -157,14 +157,14 @@ public sealed class RemoteFeedTests
         await using var cluster = Start(new(1));
         var client = cluster.Connect(new Lines());
         foreach (var line in new[] { "a1", "b1" }) await client.ProposeAsync(line);
-        var reset = Assert.IsType<Item.Reset>(await client.Changes(StartingWith, "a").FirstAsync());
+        var reset = Assert.IsType<Item.Reset>(await client.ObserveChanges(StartingWith, "a").FirstAsync());
         foreach (var line in new[] { "b2", "a2", "b3" }) await client.ProposeAsync(line);
 
-        var items = await ReadUntilCaughtUpAsync(client.Changes(StartingWith, "a", reset.Position));
+        var items = await ReadUntilCaughtUpAsync(client.ObserveChanges(StartingWith, "a", reset.Position));
 
         Assert.Equal(["a1"], reset.State);
         Assert.Equal(["a2"], GetCommands(items));
-        Assert.Empty(GetCommands(await ReadUntilCaughtUpAsync(client.Changes(items[^1].Position))));
+        Assert.Empty(GetCommands(await ReadUntilCaughtUpAsync(client.ObserveChanges(items[^1].Position))));
     }
 
     [Fact]
@@ -177,11 +177,11 @@ public sealed class RemoteFeedTests
         await using var cluster = new ServingCluster(1);
         cluster.Start(S1, new Lines(), slow);
         var client = cluster.Connect(new Lines(), options => options with { SilenceTimeout = TimeSpan.FromMilliseconds(500) });
-        var start = (await client.Changes().FirstAsync()).Position;
+        var start = (await client.ObserveChanges().FirstAsync()).Position;
         for (var i = 0; i < 40; i++) await client.ProposeAsync("skipped");
         await client.ProposeAsync("last");
 
-        Assert.Equal(["last"], GetCommands(await ReadUntilCaughtUpAsync(client.Changes(slow, 0, start))));
+        Assert.Equal(["last"], GetCommands(await ReadUntilCaughtUpAsync(client.ObserveChanges(slow, 0, start))));
     }
 
     [Fact]
@@ -192,7 +192,7 @@ public sealed class RemoteFeedTests
         var client = cluster.Connect(new Lines());
         var isOnPool = new ConcurrentQueue<bool>();
         for (var i = 0; i < 10; i++)
-            client.Changes().Take(1).Subscribe(_ =>
+            client.ObserveChanges().Take(1).Subscribe(_ =>
             {
                 isOnPool.Enqueue(Thread.CurrentThread.IsThreadPoolThread);
                 mayContinue.Wait(MaxWait);
@@ -209,15 +209,15 @@ public sealed class RemoteFeedTests
     {
         await using var cluster = Start(new(1));
         var client = cluster.Connect(new Lines());
-        var start = (await client.Changes().FirstAsync()).Position;
+        var start = (await client.ObserveChanges().FirstAsync()).Position;
         var lines = new[] { 1, 30_000, 30_000, 30_000, 900_000, 2 }.Select((length, i) => new string((char)('a' + i), length)).ToList();
         foreach (var line in lines) await client.ProposeAsync(line);
 
-        var applied = (await ReadUntilCaughtUpAsync(client.Changes(start))).OfType<Item.Applied>().ToList();
+        var applied = (await ReadUntilCaughtUpAsync(client.ObserveChanges(start))).OfType<Item.Applied>().ToList();
 
         Assert.True(lines.SequenceEqual(GetCommands(applied)));
         Assert.Equal([1, 2, 3, 4, 5, 6], applied.Select(item => item.Result));
-        Assert.True(lines[2..].SequenceEqual(GetCommands(await ReadUntilCaughtUpAsync(client.Changes(applied[1].Position)))));
+        Assert.True(lines[2..].SequenceEqual(GetCommands(await ReadUntilCaughtUpAsync(client.ObserveChanges(applied[1].Position)))));
     }
 
     [Fact]
@@ -226,16 +226,16 @@ public sealed class RemoteFeedTests
         await using var cluster = new ServingCluster(1);
         cluster.Start(S1, new Echo());
         var client = cluster.Connect(new Echo());
-        var start = (await client.Changes().FirstAsync()).Position;
+        var start = (await client.ObserveChanges().FirstAsync()).Position;
         await client.ProposeAsync(new('a', 900_000));
-        var middle = (await client.Changes().FirstAsync()).Position;
+        var middle = (await client.ObserveChanges().FirstAsync()).Position;
         foreach (var letter in "bcd") await client.ProposeAsync(new(letter, 900_000));
 
         var letters = await Task.WhenAll(ReadAsync(start, count: 3), ReadAsync(middle, count: 3)).WaitAsync(MaxWait);
 
         Assert.Equal(["abc", "bcd"], letters);
 
-        Task<string> ReadAsync(FeedPosition after, int count) => client.Changes(after).OfType<FeedItem<int, string, string>.Applied>()
+        Task<string> ReadAsync(FeedPosition after, int count) => client.ObserveChanges(after).OfType<FeedItem<int, string, string>.Applied>()
             .Take(count).Aggregate("", (read, item) => read + (item.Result == Echo.Repeat(item.Command) ? item.Command[0] : '?')).ToTask();
     }
 
@@ -244,13 +244,13 @@ public sealed class RemoteFeedTests
     {
         await using var cluster = Start(new(1));
         var client = cluster.Connect(new Lines());
-        var start = (await client.Changes().FirstAsync()).Position;
+        var start = (await client.ObserveChanges().FirstAsync()).Position;
         await client.ProposeAsync("a");
         var unknown = new FeedFilter<ImmutableList<string>, string, double, int>("unknown", (lines, _) => lines, (_, _, _) => true);
 
-        await AssertRejectedAsync(RejectionCause.InvalidRequest, client.Changes(unknown, 0));
-        await AssertRejectedAsync(RejectionCause.QueryFailed, client.Changes(StartingWith, null!));
-        await AssertRejectedAsync(RejectionCause.QueryFailed, client.Changes(StartingWith, null!, start));
+        await AssertRejectedAsync(RejectionCause.InvalidRequest, client.ObserveChanges(unknown, 0));
+        await AssertRejectedAsync(RejectionCause.QueryFailed, client.ObserveChanges(StartingWith, null!));
+        await AssertRejectedAsync(RejectionCause.QueryFailed, client.ObserveChanges(StartingWith, null!, start));
     }
 
     [Fact]
@@ -264,7 +264,7 @@ public sealed class RemoteFeedTests
         var client = cluster.Connect(new Lines());
         await using var slow = client.ReadChangesAsync(counting, 0).GetAsyncEnumerator();
         await slow.MoveNextAsync();
-        var fast = await SubscribeAsync(client.Changes());
+        var fast = await SubscribeAsync(client.ObserveChanges());
 
         for (var i = 0; i < 30; i++) await client.ProposeAsync(new('x', 40_000));       // one message each
         await WaitUntil(() => GetCommands(fast).Count() == 30);
@@ -288,7 +288,7 @@ public sealed class RemoteFeedTests
         var client = cluster.Connect(new Lines(), options => options with { RequestTimeout = MaxWait / 4 });
         await client.ProposeAsync("a");
         using var observation = client.Observe(query, true).Subscribe(_ => { });
-        await SubscribeAsync(client.Changes(filter, 0));
+        await SubscribeAsync(client.ObserveChanges(filter, 0));
         await client.ProposeAsync("b");
         await WaitUntil(() => blocked.IsSet);
 
@@ -316,7 +316,7 @@ public sealed class RemoteFeedTests
         foreach (var id in cluster.Addresses.Keys) cluster.Start(id, new Lines(), blockingOnce);
         var client = cluster.Connect(new Lines(), options => options with { SilenceTimeout = TimeSpan.FromMilliseconds(200) });
         await client.ProposeAsync("a");
-        var items = await SubscribeAsync(client.Changes(blockingOnce, 0));
+        var items = await SubscribeAsync(client.ObserveChanges(blockingOnce, 0));
 
         await client.ProposeAsync("b");
 
@@ -330,13 +330,13 @@ public sealed class RemoteFeedTests
     {
         await using var cluster = Start(new(1));
         var writer = cluster.Connect(new Lines());
-        var start = (await writer.Changes().FirstAsync()).Position;
+        var start = (await writer.ObserveChanges().FirstAsync()).Position;
         await writer.ProposeAsync(new('x', 900_000));
         using var relay = new Relay(cluster.Addresses[S1]) { ReturnDelay = TimeSpan.FromMilliseconds(200) };       // for each 64 KiB
         var client = cluster.Connect(
             new Lines(), options => options with { Addresses = [$"{relay.Address}"], SilenceTimeout = TimeSpan.FromSeconds(1) });
 
-        var applied = await client.Changes(start).OfType<Item.Applied>().FirstAsync().ToTask().WaitAsync(MaxWait / 2);
+        var applied = await client.ObserveChanges(start).OfType<Item.Applied>().FirstAsync().ToTask().WaitAsync(MaxWait / 2);
 
         Assert.Equal(900_000, applied.Command.Length);
     }
@@ -350,15 +350,15 @@ public sealed class RemoteFeedTests
         await writer.ProposeAsync(new());
         await WaitUntil(() => cluster[S1].State.CommittedMetadata.FeatureLevel == 2);
         await writer.ProposeAsync(new());
-        var start = await client.Changes().FirstAsync();
+        var start = await client.ObserveChanges().FirstAsync();
 
         await writer.ProposeAsync(new(Note: "new"));
         await writer.ProposeAsync(new(NewShop.Kind.MoveToCellar));
 
-        var applied = await client.Changes(start.Position)
+        var applied = await client.ObserveChanges(start.Position)
             .OfType<FeedItem<OldShop.Stock, OldShop.Order, OldShop.Stock>.Applied>().Take(2).ToList();
         Assert.Equal((3, false), (applied[0].Result.Count, applied[1].HasResult));
-        await AssertRejectedAsync(RejectionCause.QueryFailed, client.Changes());
+        await AssertRejectedAsync(RejectionCause.QueryFailed, client.ObserveChanges());
     }
 
     [Fact]
@@ -367,7 +367,7 @@ public sealed class RemoteFeedTests
         await using var cluster = Start(new(1));
         var client = cluster.Connect(new Lines());
         using var cancellation = new CancellationTokenSource();
-        var all = client.Changes().Count().ToTask();
+        var all = client.ObserveChanges().Count().ToTask();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(async () =>
         {
@@ -415,14 +415,14 @@ public sealed class RemoteFeedTests
         cluster.Start(S1, new Lines(), spy);
         var node = (RaftNode<ImmutableList<string>, string, double>)cluster[S1];
         var client = cluster.Connect(new Lines());
-        var start = (await client.Changes().FirstAsync()).Position;
+        var start = (await client.ObserveChanges().FirstAsync()).Position;
         await client.ProposeAsync(new('x', 20_000));
-        await SubscribeAsync(client.Changes());     // nothing is kept for a single subscriber
+        await SubscribeAsync(client.ObserveChanges());     // nothing is kept for a single subscriber
 
-        var local = await ReadCommandAsync(node.Changes(start));
+        var local = await ReadCommandAsync(node.ObserveChanges(start));
 
-        Assert.Same(local, await ReadCommandAsync(node.Changes(start)));
-        Assert.Same(await ReadCommandAsync(client.Changes(spy, 0, start)), await ReadCommandAsync(client.Changes(start)));
+        Assert.Same(local, await ReadCommandAsync(node.ObserveChanges(start)));
+        Assert.Same(await ReadCommandAsync(client.ObserveChanges(spy, 0, start)), await ReadCommandAsync(client.ObserveChanges(start)));
         Assert.Same(local, filtered.First());
 
         static async Task<string> ReadCommandAsync(IObservable<Item> feed) => GetCommands(await ReadUntilCaughtUpAsync(feed)).Single();
@@ -436,13 +436,13 @@ public sealed class RemoteFeedTests
         await client.ProposeAsync("a");
         var leader = await cluster.WaitForLeader();
         var spare = cluster.Addresses.Keys.First(id => id != leader);
-        foreach (var id in cluster.Addresses.Keys.Where(id => id != spare)) await SubscribeAsync(GetNode(id).Changes());
+        foreach (var id in cluster.Addresses.Keys.Where(id => id != spare)) await SubscribeAsync(GetNode(id).ObserveChanges());
 
-        await ReadUntilCaughtUpAsync(client.Changes());
+        await ReadUntilCaughtUpAsync(client.ObserveChanges());
         await WaitUntil(() => GetNode(spare).Feed.Confirmations.SubscriberCount == 0);
-        await SubscribeAsync(GetNode(spare).Changes());
+        await SubscribeAsync(GetNode(spare).ObserveChanges());
 
-        await AssertRejectedAsync(RejectionCause.TooManySubscribers, client.Changes());
+        await AssertRejectedAsync(RejectionCause.TooManySubscribers, client.ObserveChanges());
 
         RaftNode<ImmutableList<string>, string, double> GetNode(NodeId id) => (RaftNode<ImmutableList<string>, string, double>)cluster[id];
     }
@@ -455,10 +455,10 @@ public sealed class RemoteFeedTests
         var greedy = cluster.Connect(new Lines(), options => options with { SilenceTimeout = TimeSpan.FromSeconds(10) });
         await greedy.ProposeAsync("a");
 
-        await AssertRejectedAsync(RejectionCause.TooManySubscribers, Enumerable.Repeat(greedy.Changes(), 4_097).Merge());
+        await AssertRejectedAsync(RejectionCause.TooManySubscribers, Enumerable.Repeat(greedy.ObserveChanges(), 4_097).Merge());
     }
 
-    private static ProtocolSettings KeepTwo(ProtocolSettings settings) => settings with { Limits = new() { MaxFeedCommands = 2 } };
+    private static ProtocolOptions KeepTwo(ProtocolOptions settings) => settings with { Limits = new() { MaxFeedCommands = 2 } };
 
     private static ServingCluster Start(ServingCluster cluster)
     {

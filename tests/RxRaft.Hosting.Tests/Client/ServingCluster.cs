@@ -12,7 +12,7 @@ namespace RxRaft.Client;
 internal sealed class ServingCluster : IAsyncDisposable
 {
     public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
-    public static readonly ClusterId Name = new("test");
+    public static readonly ClusterName Name = new("test");
 
     public static readonly RaftQuery<StringMap, string, string?> Get =
         new("get", (store, key) => store.Find(key).Case as string);
@@ -28,7 +28,7 @@ internal sealed class ServingCluster : IAsyncDisposable
 
     public Func<TcpTransportOptions, TcpTransportOptions> ConfigureTransport { get; init; } = options => options;
 
-    public Func<ProtocolSettings, ProtocolSettings> ConfigureNode { get; init; } = settings => settings;
+    public Func<ProtocolOptions, ProtocolOptions> ConfigureNode { get; init; } = settings => settings;
 
     public bool ServesClients { get; init; } = true;
 
@@ -61,7 +61,7 @@ internal sealed class ServingCluster : IAsyncDisposable
             InitialConfiguration = ClusterConfiguration.OfNodes(toSeq(Addresses.Keys)),
             Transport = transport,
             Storage = storages[id] = storages.GetValueOrDefault(id) ?? new(),
-            Settings = ConfigureNode(ProtocolSettings.Paper),
+            Protocol = ConfigureNode(ProtocolOptions.Paper),
         }, program);
         if (ServesClients) node.ServeClients(transport, queries);
         else transport.Clients.StartDeadline = MonotonicTime.Zero;

@@ -14,11 +14,11 @@ internal sealed class VirtualServingCluster
 
     private readonly TestScheduler time = new();
 
-    public VirtualServingCluster(int count, ProtocolSettings? settings = null)
+    public VirtualServingCluster(int count, ProtocolOptions? settings = null)
     {
         Sockets = new(time, seed: 1);
         NodeId[] ids = [.. Enumerable.Range(1, count).Select(id => new NodeId((ulong)id))];
-        Members = [.. ids.Select(id => Start(id, ids, settings ?? ProtocolSettings.Paper))];
+        Members = [.. ids.Select(id => Start(id, ids, settings ?? ProtocolOptions.Paper))];
         RunUntil(() => Members.All(member => member.Node.State is { IsVoter: true, LeaderId.IsSome: true }));
     }
 
@@ -57,7 +57,7 @@ internal sealed class VirtualServingCluster
 
     private static IPEndPoint GetAddress(NodeId node) => new(new IPAddress([127, 0, 1, (byte)node.Value]), 7000);
 
-    private Member Start(NodeId id, NodeId[] all, ProtocolSettings settings)
+    private Member Start(NodeId id, NodeId[] all, ProtocolOptions settings)
     {
         var process = Sockets.StartProcess(GetAddress(id).Address);
         var peers = all.ToDictionary(peer => peer, EndPoint (peer) => GetAddress(peer));
@@ -68,7 +68,7 @@ internal sealed class VirtualServingCluster
             InitialConfiguration = ClusterConfiguration.OfNodes(toSeq(all)),
             Transport = transport,
             Storage = new InMemoryStorage(),
-            Settings = settings with { Seed = 1 },
+            Protocol = settings with { Seed = 1 },
             Scheduler = time,
         }, KeyValueStateMachine.Instance);
         node.ServeClients(transport, Get);

@@ -43,7 +43,7 @@ public sealed class ResolvedRaftOptionsTests
             ("MaxElectionTimeout", "00:00:01"),
             ("HeartbeatInterval", "00:00:00.1"),
             ("ClockDriftBound", "0.1"),
-            ("LeaseReads", "true"),
+            ("UseLeaseReads", "true"),
             ("ForwardProposals", "false"),
             ("Limits:MaxSessions", "7"),
             ("Snapshots:TrailingEntries", "5"),
@@ -57,13 +57,13 @@ public sealed class ResolvedRaftOptionsTests
             ("Transport:KeepAliveInterval", "00:00:00.070"));
 
         Assert.Equal(
-            ProtocolSettings.Default with
+            ProtocolOptions.Default with
             {
                 MinElectionTimeout = TimeSpan.FromSeconds(0.5),
                 MaxElectionTimeout = TimeSpan.FromSeconds(1),
                 HeartbeatInterval = TimeSpan.FromSeconds(0.1),
                 ClockDriftBound = 0.1,
-                LeaseReads = true,
+                UseLeaseReads = true,
                 ForwardProposals = false,
                 Limits = new() { MaxSessions = 7 },
                 Snapshots = new() { TrailingEntries = 5, MaxVerifiedBytes = 9 },
@@ -72,7 +72,7 @@ public sealed class ResolvedRaftOptionsTests
                 IdempotencyKeyLifetime = TimeSpan.FromHours(1),
                 SessionLifetime = TimeSpan.FromHours(2),
             },
-            resolved.Settings);
+            resolved.Protocol);
         Assert.Equal(
             CreateDefaultTransportOptions(resolved) with
             {
@@ -90,7 +90,7 @@ public sealed class ResolvedRaftOptionsTests
     public void Default_timeouts_tolerate_busy_computers_and_limit_requests()
     {
         var resolved = Resolve("");
-        var (min, max, heartbeat, _, _) = resolved.Settings;
+        var (min, max, heartbeat, _, _) = resolved.Protocol;
 
         Assert.Equal((1, 2, 0.1), (min.TotalSeconds, max.TotalSeconds, heartbeat.TotalSeconds));
         Assert.Equal(TimeSpan.FromSeconds(10), resolved.RequestTimeout);
@@ -102,18 +102,18 @@ public sealed class ResolvedRaftOptionsTests
         var resolved = Resolve("");
         var plain = new RaftNodeOptions { Id = new(1), Transport = null!, Storage = null! };
 
-        Assert.Equal((plain.Settings, plain.RequestTimeout), (resolved.Settings, resolved.RequestTimeout));
+        Assert.Equal((plain.Protocol, plain.RequestTimeout), (resolved.Protocol, resolved.RequestTimeout));
     }
 
     [Fact]
     public void Section_changes_settings_from_code_but_not_the_preset()
     {
-        var options = new RaftOptions { Settings = ProtocolSettings.Paper };
+        var options = new RaftOptions { Protocol = ProtocolOptions.Paper };
 
         StrictOptionsBinder.Bind(TestOptions.CreateSection(("leaseReads", "true"), ("Limits:MaxSessions", "7")), options);
 
-        Assert.Equal(ProtocolSettings.Paper with { LeaseReads = true, Limits = new() { MaxSessions = 7 } }, options.Settings);
-        Assert.Equal((false, new Limits()), (ProtocolSettings.Paper.LeaseReads, ProtocolSettings.Paper.Limits));
+        Assert.Equal(ProtocolOptions.Paper with { UseLeaseReads = true, Limits = new() { MaxSessions = 7 } }, options.Protocol);
+        Assert.Equal((false, new Limits()), (ProtocolOptions.Paper.UseLeaseReads, ProtocolOptions.Paper.Limits));
     }
 
     [Fact]
@@ -121,30 +121,30 @@ public sealed class ResolvedRaftOptionsTests
     {
         var options = new RaftOptions();
 
-        TestOptions.CreateSection(("Settings:LeaseReads", "true"), ("Settings:Limits:MaxSessions", "7")).Bind(options);
+        TestOptions.CreateSection(("Protocol:UseLeaseReads", "true"), ("Protocol:Limits:MaxSessions", "7")).Bind(options);
 
-        Assert.Equal((true, 7), (options.Settings.LeaseReads, options.Settings.Limits.MaxSessions));
-        Assert.Equal((false, new Limits()), (ProtocolSettings.Default.LeaseReads, ProtocolSettings.Default.Limits));
+        Assert.Equal((true, 7), (options.Protocol.UseLeaseReads, options.Protocol.Limits.MaxSessions));
+        Assert.Equal((false, new Limits()), (ProtocolOptions.Default.UseLeaseReads, ProtocolOptions.Default.Limits));
     }
 
     [Fact]
     public void Binder_of_the_application_does_not_change_a_preset()
     {
-        var options = new RaftOptions { Settings = ProtocolSettings.Paper };
+        var options = new RaftOptions { Protocol = ProtocolOptions.Paper };
 
-        TestOptions.CreateSection(("Settings:LeaseReads", "true")).Bind(options);
+        TestOptions.CreateSection(("Protocol:UseLeaseReads", "true")).Bind(options);
 
-        Assert.Equal((true, false), (options.Settings.LeaseReads, ProtocolSettings.Paper.LeaseReads));
+        Assert.Equal((true, false), (options.Protocol.UseLeaseReads, ProtocolOptions.Paper.UseLeaseReads));
     }
 
     [Fact]
     public void Minimum_election_timeout_leaves_the_timeouts_that_were_set_before()
     {
-        var options = new RaftOptions { Settings = ProtocolSettings.Default with { HeartbeatInterval = TimeSpan.FromMilliseconds(25) } };
+        var options = new RaftOptions { Protocol = ProtocolOptions.Default with { HeartbeatInterval = TimeSpan.FromMilliseconds(25) } };
 
         StrictOptionsBinder.Bind(TestOptions.CreateSection(("MinElectionTimeout", "00:00:03")), options);
 
-        Assert.Equal((25, 6), (options.Settings.HeartbeatInterval.TotalMilliseconds, options.Settings.MaxElectionTimeout.TotalSeconds));
+        Assert.Equal((25, 6), (options.Protocol.HeartbeatInterval.TotalMilliseconds, options.Protocol.MaxElectionTimeout.TotalSeconds));
     }
 
     [Fact]
@@ -152,9 +152,9 @@ public sealed class ResolvedRaftOptionsTests
     {
         var options = new RaftOptions();
 
-        StrictOptionsBinder.Bind(TestOptions.CreateSection(("Settings:MinElectionTimeout", "00:00:03")), options);
+        StrictOptionsBinder.Bind(TestOptions.CreateSection(("Protocol:MinElectionTimeout", "00:00:03")), options);
 
-        Assert.Equal(Seq1("Settings is not a known option: put its options one level higher"), options.BindingProblems);
+        Assert.Equal(Seq1("Protocol is not a known option: put its options one level higher"), options.BindingProblems);
     }
 
     [Fact]
@@ -164,7 +164,7 @@ public sealed class ResolvedRaftOptionsTests
     public void One_setting_gives_the_timeouts_of_the_paper()
     {
         var resolved = Resolve("", ("MinElectionTimeout", "00:00:00.150"));
-        Assert.Equal((ProtocolSettings.Paper, CreateDefaultTransportOptions(resolved)), (resolved.Settings, resolved.Transport));
+        Assert.Equal((ProtocolOptions.Paper, CreateDefaultTransportOptions(resolved)), (resolved.Protocol, resolved.Transport));
     }
 
     private static TcpTransportOptions CreateDefaultTransportOptions(ResolvedRaftOptions resolved) =>

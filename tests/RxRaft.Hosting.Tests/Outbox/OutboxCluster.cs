@@ -66,7 +66,7 @@ internal sealed class OutboxCluster : IDisposable
                 },
                 () => DisposedCount++));
             if (getPriority is not null)
-                services.Configure<RaftOptions>(raft => raft.Settings = raft.Settings with { LeaderPriority = getPriority(node) });
+                services.Configure<RaftOptions>(raft => raft.Protocol = raft.Protocol with { LeaderPriority = getPriority(node) });
             services.AddRaft(raft => configure?.Invoke(raft), new PostStateMachine())
                 .AddOutbox<string, TestHandler>(outbox => outbox, done ?? (key => new(Remove: key)));
         }

@@ -91,7 +91,7 @@ public sealed class OutboxDrainTests
     }
 
     private OutboxCluster Create(Func<Delivery, Task> deliver) => new(
-        deliver, configure: raft => raft.Settings = raft.Settings with { PreferredLeaderDelay = TimeSpan.FromSeconds(1) },
+        deliver, configure: raft => raft.Protocol = raft.Protocol with { PreferredLeaderDelay = TimeSpan.FromSeconds(1) },
         getPriority: node => node == preferred ? 9 : 1);
 
     private void Begin(OutboxCluster post, HandOver kind)

@@ -29,7 +29,7 @@ public sealed class OutboxTests
     {
         using var post = new OutboxCluster(delivery => delivery.Sleep(20)).Add("a").Run(1);
         post.Cluster.Network.IsolateNode(post.Leader.Id);
-        post.Cluster.RunUntil(_ => post.Deliveries.Count > 1, TimeSpan.FromSeconds(10));
+        post.Cluster.TryRunUntil(_ => post.Deliveries.Count > 1, TimeSpan.FromSeconds(10));
 
         Assert.Equal([true, false], post.Deliveries.Select(delivery => delivery.Token.IsCancellationRequested));
         Assert.Equal(post.Deliveries[0].Item, post.Deliveries[1].Item);

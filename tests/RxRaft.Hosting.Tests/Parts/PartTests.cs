@@ -24,7 +24,7 @@ public sealed class PartTests
         Assert.Equal("a", test.Call(process, (NotesClient notes) => notes.ProposeAsync("a", "key")));
         Assert.Equal("a", test.Call(process, (NotesClient notes) => notes.ProposeAsync("a", "key")));
         Assert.Equal(["ab", "abb"], test.Call(process, (NotesClient notes) =>
-            notes.ProposeStream("stream", _ => AsyncEnumerable.Repeat("b", 2)).ToListAsync().AsTask()));
+            notes.ProposeResumable("stream", _ => AsyncEnumerable.Repeat("b", 2)).ToListAsync().AsTask()));
         Assert.Equal(3, test.Call(process, (NotesClient notes) => notes.ReadAsync(Notes.Length)));
         Assert.Equal(5, Add(test, process, 0));
     }
@@ -38,8 +38,8 @@ public sealed class PartTests
         var process = GetProcess(test, isRemote);
         List<FeedItem<int, int, int>> numbers = [];
         List<FeedItem<string, string, string>> texts = [];
-        test.Use(process, (CounterClient counter) => counter.Changes(allowReset: false).Subscribe(numbers.Add));
-        test.Use(process, (NotesClient notes) => notes.Changes(allowReset: false).Subscribe(texts.Add));
+        test.Use(process, (CounterClient counter) => counter.ObserveChanges(allowReset: false).Subscribe(numbers.Add));
+        test.Use(process, (NotesClient notes) => notes.ObserveChanges(allowReset: false).Subscribe(texts.Add));
         test.Advance(1);
 
         Add(test, process, 1);
@@ -262,7 +262,7 @@ public sealed class PartTests
         test.Deploy(services => services.AddRaft(Limit, new Counter()).AddPart(Notes.Part), S1, S2, S3);
 
         AssertRejected(RejectionCause.PartNotActive, "FeatureLevelLimit", () => Write(test, S1, "a"));
-        static void Limit(RaftOptions options) => options.Settings = options.Settings with { FeatureLevelLimit = 1 };
+        static void Limit(RaftOptions options) => options.Protocol = options.Protocol with { FeatureLevelLimit = 1 };
     }
 
     [Fact]
@@ -273,7 +273,7 @@ public sealed class PartTests
         test.Advance(50);
         Assert.Equal("a?", Read(test, S1));
 
-        Assert.True(test.Cluster.RunUntil(_ => test.Cluster[S1].GetPart(Notes.Part).ReadStale().State == "a!", TimeSpan.FromSeconds(15)));
+        test.Cluster.RunUntil(_ => test.Cluster[S1].GetPart(Notes.Part).ReadStale().State == "a!", TimeSpan.FromSeconds(15));
 
         Assert.InRange(test.Cluster.GetNode<int, int, int>(S1).ReadStale().State, 1, 1_000);
     }
@@ -289,7 +289,7 @@ public sealed class PartTests
         test.Advance(10);
 
         Assert.Contains(test.Cluster[S3].Status.Alarms, alarm => alarm.Kind == AlarmKind.StateDiverged);
-        static void CheckOften(RaftOptions options) => options.Settings = options.Settings with { StateCheckInterval = Second };
+        static void CheckOften(RaftOptions options) => options.Protocol = options.Protocol with { StateCheckInterval = Second };
     }
 
     [Fact]

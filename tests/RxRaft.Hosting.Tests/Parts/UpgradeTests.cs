@@ -10,7 +10,7 @@ public sealed class UpgradeTests : IDisposable
 {
     private readonly PartCluster test = new(Release(level: 1));
 
-    private RaftStatus Status => test.Call(test.Follower, (RaftOperations operations) => operations.GetStatusAsync());
+    private ClusterStatus Status => test.Call(test.Follower, (RaftOperations operations) => operations.GetStatusAsync());
 
     public void Dispose() => test.Dispose();
 
@@ -132,7 +132,7 @@ public sealed class UpgradeTests : IDisposable
     }
 
     private static Action<IServiceCollection> Release(int level, int? limit = null) => services => services
-        .AddRaft(options => options.Settings = options.Settings with { FeatureLevelLimit = limit })
+        .AddRaft(options => options.Protocol = options.Protocol with { FeatureLevelLimit = limit })
         .AddPart(new RaftPart<string, string, int>("names", new Names(level)));
 
     /// <returns>The level at which the command was applied.</returns>

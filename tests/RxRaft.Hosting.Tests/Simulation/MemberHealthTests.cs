@@ -123,12 +123,12 @@ public sealed class MemberHealthTests : IDisposable
     {
         var limits = new RaftHealthOptions { MaxUnappliedEntries = 10 };
         StartWithTraffic(_ => { });
-        Assert.False(cluster.RunUntil(_ => HasProblem(), Second));
+        Assert.False(cluster.TryRunUntil(_ => HasProblem(), Second));
 
         cluster.FreezeStateMachine(S3, 100 * Millisecond);
 
-        Assert.True(cluster.RunUntil(_ => HasProblem(), 70 * Millisecond));
-        Assert.True(cluster.RunUntil(_ => !HasProblem(), 100 * Millisecond));
+        cluster.RunUntil(_ => HasProblem(), 70 * Millisecond);
+        cluster.RunUntil(_ => !HasProblem(), 100 * Millisecond);
 
         bool HasProblem() => RaftHealthCheck.FindProblem(cluster.GetState(S3), TimeSpan.Zero, limits).IsSome;
     }
@@ -194,7 +194,7 @@ public sealed class MemberHealthTests : IDisposable
         cluster.RunFor(Second);
         _ = cluster[S1].TransferLeadershipAsync(S2);
 
-        Assert.False(cluster.RunUntil(_ => cluster[S3].Status.FailureTolerance.Exists(tolerance => tolerance != 1), Second));
+        Assert.False(cluster.TryRunUntil(_ => cluster[S3].Status.FailureTolerance.Exists(tolerance => tolerance != 1), Second));
         Assert.Equal(S2, cluster.Leader);
     }
 
@@ -237,9 +237,9 @@ public sealed class MemberHealthTests : IDisposable
     {
         Start(nodes: 3, getPriority: node => node == S2 ? 1 : node == S1 ? 2 : 3, choosesLeader: false);
         cluster.Crash(S3);
-        Assert.True(cluster.RunUntil(_ => cluster.Leader == S1, 3 * Second));
+        cluster.RunUntil(_ => cluster.Leader == S1, 3 * Second);
         cluster.Restart(S3);
-        Assert.True(cluster.RunUntil(_ => cluster.GetState(S1).Preference.Target.IsSome, 5 * Second));
+        cluster.RunUntil(_ => cluster.GetState(S1).Preference.Target.IsSome, 5 * Second);
         cluster.Crash(S3);
     }
 
@@ -261,12 +261,12 @@ public sealed class MemberHealthTests : IDisposable
     {
         var options = SimulatedClusterOptions.Create(nodes, seed: 1) with
         {
-            CustomizeSettings = (node, settings) => settings with { LeaderPriority = getPriority?.Invoke(node) ?? 1 },
+            CustomizeProtocol = (node, settings) => settings with { LeaderPriority = getPriority?.Invoke(node) ?? 1 },
             Storage = StorageFaults.None with { CanFillUp = true },
             Step = (state, input) => Raft.Step(state, IsDropped(state, input) ? new Input.Tick { At = input.At } : input),
         };
         cluster = new(
-            options.WithServices(Register) with { Settings = ProtocolSettings.Paper with { PreferredLeaderDelay = Second } },
+            options.WithServices(Register) with { Protocol = ProtocolOptions.Paper with { PreferredLeaderDelay = Second } },
             new TestScheduler());
         cluster.Start().RunFor(Second);
         if (!choosesLeader) return;
@@ -287,7 +287,7 @@ public sealed class MemberHealthTests : IDisposable
     private void Stop(NodeId node)
     {
         cluster.Stop(node);
-        Assert.True(cluster.RunUntil(_ => !cluster.IsRunning(node), 10 * Second));
+        cluster.RunUntil(_ => !cluster.IsRunning(node), 10 * Second);
     }
 
     private void AssertTolerance(int expected, HealthStatus health, params NodeId[] nodes) => Assert.All(nodes, node =>
@@ -300,7 +300,7 @@ public sealed class MemberHealthTests : IDisposable
     private HealthReportEntry CheckHealth(NodeId node) =>
         Call(node, services => services.GetRequiredService<HealthCheckService>().CheckHealthAsync()).Entries.Values.Single();
 
-    private RaftStatus GetStatus(NodeId node) => Call(node, services => services.GetRequiredService<RaftOperations>().GetStatusAsync());
+    private ClusterStatus GetStatus(NodeId node) => Call(node, services => services.GetRequiredService<RaftOperations>().GetStatusAsync());
 
     private string? FindObstacle(NodeId node, NodeId? asked = null) =>
         Record.Exception(() => Run(asked ?? S1, operations => operations.EnsureCanStopAsync(node)))?.Message;

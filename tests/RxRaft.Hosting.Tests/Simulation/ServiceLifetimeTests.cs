@@ -301,8 +301,8 @@ public sealed class ServiceLifetimeTests
                 "Tls:CertificatePath=/missing", "Journal:Directory=/dev/null/journal", "MinElectionTimeout=00:00:07"]).Build();
         using var cluster = CreateCluster(services => services.AddRaft(section)).Start();
 
-        Assert.True(cluster.RunUntil(view => view.Leader.IsSome, 30 * Second));
-        Assert.Equal(7 * Second, cluster.GetState(S2).Settings.MinElectionTimeout);
+        cluster.RunUntil(view => view.Leader.IsSome, 30 * Second);
+        Assert.Equal(7 * Second, cluster.GetState(S2).Options.MinElectionTimeout);
     }
 
     [Fact]

@@ -253,7 +253,7 @@ public sealed class SharedFeedTests : IDisposable
     private void Start(long windowBytes = 1 << 20, int nodeWindow = 10_000)
     {
         var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithServices((_, services) => services
-            .AddRaft(node => node.Settings = node.Settings with { Limits = new() { MaxFeedCommands = nodeWindow } }, new Counter())
+            .AddRaft(node => node.Protocol = node.Protocol with { Limits = new() { MaxFeedCommands = nodeWindow } }, new Counter())
             .ServeClients());
         cluster = new SimulatedCluster(options, new TestScheduler()).Start();
         server = cluster.AddClient("web", services => services.AddRaftClient(_ => { }, machine));

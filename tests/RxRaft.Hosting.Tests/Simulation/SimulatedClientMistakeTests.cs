@@ -104,7 +104,7 @@ public sealed class SimulatedClientMistakeTests : IDisposable
     [Theory]
     [InlineData("Observe")]
     [InlineData("Changes")]
-    [InlineData("ProposeTo")]
+    [InlineData("ProposeInOrder")]
     public void Observer_that_throws_fails_the_test(string stream)
     {
         test.Call(test.Connect(), counter => Select(counter).Subscribe(_ => throw new InvalidOperationException("observer's mistake")));
@@ -114,8 +114,8 @@ public sealed class SimulatedClientMistakeTests : IDisposable
         IObservable<int> Select(IRaftClient<int, int, int> counter) => stream switch
         {
             "Observe" => counter.Observe(Total).Select(total => total.Result),
-            "Changes" => counter.Changes().Select(_ => 0),
-            _ => Observable.Return(1).ProposeTo(counter),
+            "Changes" => counter.ObserveChanges().Select(_ => 0),
+            _ => counter.ProposeInOrder(Observable.Return(1)),
         };
     }
 

@@ -46,7 +46,7 @@ public sealed class SimulatedClientTests : IDisposable
                 await counter.ProposeAsync(1),
                 await counter.ReadAsync(Total),
                 (await counter.Observe(Total).FirstAsync()).Result,
-                .. await counter.ProposeStream("numbers", _ => AsyncEnumerable.Range(2, 2)).ToListAsync(),
+                .. await counter.ProposeResumable("numbers", _ => AsyncEnumerable.Range(2, 2)).ToListAsync(),
                 await counter.ReadStateAsync().ConfigureAwait(false),
                 (await counter.ReadStaleAsync(Total)).Result,
                 ((FeedItem<int, int, int>.Reset)await counter.ReadChangesAsync().FirstAsync()).State,
@@ -212,14 +212,14 @@ public sealed class SimulatedClientTests : IDisposable
     {
         var (writer, reader) = (test.Connect("w1"), test.Connect("w2"));
         List<int> results = [];
-        test.Call(reader, counter => counter.Changes().OfType<FeedItem<int, int, int>.Applied>().Subscribe(item =>
+        test.Call(reader, counter => counter.ObserveChanges().OfType<FeedItem<int, int, int>.Applied>().Subscribe(item =>
         {
             results.Add(item.Result);
             test.Lines.Add($"{test.Cluster.Now}: {item.Result}");
         }));
         var scheduler = test.Cluster.Invoke(writer, services => services.GetRequiredService<IScheduler>());
         var commands = Observable.Interval(TimeSpan.FromMilliseconds(100), scheduler).Take(20).Select(_ => 1);
-        test.Call(writer, counter => commands.ProposeTo(counter).Subscribe());
+        test.Call(writer, counter => counter.ProposeInOrder(commands).Subscribe());
         test.Advance(1);
         Inject(test.Cluster, fault);
         test.Advance(7);

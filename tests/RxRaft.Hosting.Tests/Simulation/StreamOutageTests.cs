@@ -79,7 +79,7 @@ public sealed class StreamOutageTests : IDisposable
         var counter = services.GetRequiredService<IRaftClient<int, int, int>>();
         var amounts = Observable.Interval(TimeSpan.FromSeconds(0.3), services.GetRequiredService<IScheduler>())
             .Take(Count).Select(tick => (int)tick + 1);
-        var results = source == Source.Named ? counter.ProposeStream("amounts", _ => amounts) : amounts.ProposeTo(counter);
+        var results = source == Source.Named ? counter.ProposeResumable("amounts", _ => amounts) : counter.ProposeInOrder(amounts);
         results.Subscribe(totals.Add, failure => error = failure);
     }
 

@@ -96,7 +96,7 @@ public sealed class SickLeaderTests : IDisposable
 
         void Add(NodeId node, IServiceCollection services) => services
             .AddScoped(provider => new Service(stop => WorkAsync(node, provider.GetRequiredService<TimeProvider>(), stop)))
-            .AddRaft(raft => raft.Settings = raft.Settings with { LeaderPriority = getPriority?.Invoke(node) ?? 1 })
+            .AddRaft(raft => raft.Protocol = raft.Protocol with { LeaderPriority = getPriority?.Invoke(node) ?? 1 })
             .AddLeaderService<Service>();
     }
 

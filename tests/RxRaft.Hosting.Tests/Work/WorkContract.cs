@@ -216,7 +216,7 @@ public abstract class WorkContract : IDisposable
         behave = run;
         cluster = new(SimulatedClusterOptions.Create(nodes: 1, seed: 1).WithServices(Add, failOnExceptions: false), new TestScheduler());
         cluster.Events.OfType<SimulationEvent.Logged>().Where(line => line.Level == "Error").Subscribe(errors.Add);
-        Assert.True(cluster.Start().RunUntil(_ => Starts.Count > 0, TimeSpan.FromSeconds(10)));
+        Assert.True(cluster.Start().TryRunUntil(_ => Starts.Count > 0, TimeSpan.FromSeconds(10)));
 
         void Add(NodeId node, IServiceCollection services)
         {

@@ -117,7 +117,7 @@ public sealed class SickWorkerTests : IDisposable
         fleet.Add("a");
         fleet.Add("b");
 
-        Assert.False(fleet.Cluster.RunUntil(_ => fleet.Alarm != "", TimeSpan.FromSeconds(290)));
+        Assert.False(fleet.Cluster.TryRunUntil(_ => fleet.Alarm != "", TimeSpan.FromSeconds(290)));
 
         Assert.Contains(fleet.Running, run => run is { Worker: "b", Partition: 0 });
         static async Task FailLaterAsync(TimeProvider time)
@@ -136,7 +136,7 @@ public sealed class SickWorkerTests : IDisposable
         fleet.Advance(30);
         var trial = new TaskCompletionSource();
         fleet.Behave = run => run.Worker == "a" ? trial.Task : null;
-        Assert.True(fleet.Cluster.RunUntil(_ => fleet.Shares == "a1 b1", TimeSpan.FromMinutes(1)));
+        fleet.Cluster.RunUntil(_ => fleet.Shares == "a1 b1", TimeSpan.FromMinutes(1));
         var tried = fleet.Running.Single(run => run.Worker == "a").Partition;
         fleet.Behave = run => run.Partition == tried ? trial.Task : null;
         fleet.Cluster.Stop(healthy);

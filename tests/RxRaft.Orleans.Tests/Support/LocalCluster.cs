@@ -42,18 +42,18 @@ public sealed class LocalCluster : IAsyncLifetime, IFatalErrorHandler, ILoggerPr
 
     /// <param name="name">The name of the silo, and that of its Orleans cluster and service: the silos share only the nodes.</param>
     /// <param name="settings">Options of the node, the Raft client or the providers, as Name=value.</param>
-    /// <param name="configure">Called before <c>UseRxRaftClustering</c>.</param>
+    /// <param name="configure">Called before <c>UseRaftClustering</c>.</param>
     public IHost CreateSilo(string name, string[]? settings = null, Action<ISiloBuilder>? configure = null) =>
         Build(name, settings, builder => builder.UseOrleans(silo =>
         {
             var ports = FreePorts.GetPorts(2);
             silo.ConfigureEndpoints(IPAddress.Loopback, ports[0], ports[1]).Services.AddSingleton<IFatalErrorHandler>(this);
             configure?.Invoke(silo);
-            silo.UseRxRaftClustering(SiloProgram.AddCluster(builder));
+            silo.UseRaftClustering(SiloProgram.AddCluster(builder));
         }));
 
     public IHost CreateClient(string clusterId, params string[] settings) => Build(clusterId, settings, builder =>
-        builder.UseOrleansClient(client => client.UseRxRaftClustering(SiloProgram.AddCluster(builder))));
+        builder.UseOrleansClient(client => client.UseRaftClustering(SiloProgram.AddCluster(builder))));
 
     /// <summary>Starts a voter without a silo.</summary>
     public async Task<IHost> StartNodeAsync(string[] settings, bool hasTables = true)
@@ -125,14 +125,14 @@ public sealed class LocalCluster : IAsyncLifetime, IFatalErrorHandler, ILoggerPr
                 .. all.Select(setting => $"--{GetSection(setting)}:{setting}"),
             ],
         });
-        builder.Services.Configure<RxRaftClusteringOptions>(builder.Configuration.GetSection("Providers"));
+        builder.Services.Configure<RaftClusteringOptions>(builder.Configuration.GetSection("Providers"));
         builder.Logging.AddProvider(this);
         configure(builder);
         hosts.Push(builder.Build());
         return hosts.Peek();
 
         string GetSection(string setting) =>
-            typeof(RxRaftClusteringOptions).GetProperty(setting.Split('=')[0]) is not null ? "Providers" : isVoter ? "Raft" : "RaftClient";
+            typeof(RaftClusteringOptions).GetProperty(setting.Split('=')[0]) is not null ? "Providers" : isVoter ? "Raft" : "RaftClient";
     }
 }
 
@@ -144,7 +144,7 @@ public sealed class SharedSilo : IAsyncLifetime
     public IHost Host { get; private set; } = null!;
 
     public async Task InitializeAsync() =>
-        Host = await cluster.StartSiloAsync("voter", configure: silo => silo.AddRxRaftGrainStorage("other"));
+        Host = await cluster.StartSiloAsync("voter", configure: silo => silo.AddRaftGrainStorage("other"));
 
     public Task DisposeAsync() => cluster.DisposeAsync();
 }

@@ -82,7 +82,7 @@ public sealed class NodeProgramTests : IDisposable
     [Fact]
     public void Data_of_another_node_or_cluster_is_rejected_in_one_line()
     {
-        FileStorage.Open(root, new ClusterId("console"), new NodeId(1)).Dispose();
+        FileStorage.Open(root, new ClusterName("console"), new NodeId(1)).Dispose();
 
         AssertRejected("node --id 2 --cluster 1=127.0.0.1:1,2=127.0.0.1:2", exitCode: 1, "S1, not to S2", root);
         AssertRejected("node --id 1 --name other --cluster 1=127.0.0.1:1", exitCode: 1, "console, not to other", root);
@@ -91,7 +91,7 @@ public sealed class NodeProgramTests : IDisposable
     [Fact]
     public void Damaged_data_is_rejected_in_one_line_with_file_and_offset()
     {
-        FileStorage.Open(root, new ClusterId("console"), new NodeId(1)).Dispose();
+        FileStorage.Open(root, new ClusterName("console"), new NodeId(1)).Dispose();
         var log = Directory.GetFiles(root, "log-*").Order(StringComparer.Ordinal).First();
         using (var file = File.OpenWrite(log)) file.Write("damage"u8);
 
@@ -117,7 +117,7 @@ public sealed class NodeProgramTests : IDisposable
         var address = new IPEndPoint(IPAddress.Loopback, FreePorts.GetPorts(1)[0]);
         var options = new NodeOptions(new NodeId(1), new() { [new(1)] = address }, address, root)
         {
-            Settings = ProtocolSettings.Paper with { HeartbeatInterval = TimeSpan.Zero },
+            Settings = ProtocolOptions.Paper with { HeartbeatInterval = TimeSpan.Zero },
         };
 
         var failure = StartFailure.TryStart(options).Match(Left: problem => problem, Right: _ => throw new InvalidOperationException());

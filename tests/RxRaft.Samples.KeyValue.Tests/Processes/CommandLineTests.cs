@@ -28,7 +28,7 @@ public sealed class CommandLineTests
 
         var other = ParseNode($"{NodeArgs} --listen-clients 127.0.0.1:9 --lease-reads --timeout 7");
         Assert.Equal(("127.0.0.1:1", "127.0.0.1:9"), ($"{other.RaftEndPoint}", $"{other.ClientEndPoint}"));
-        Assert.Equal((true, TimeSpan.FromMilliseconds(7)), (other.Settings.LeaseReads, other.RequestTimeout));
+        Assert.Equal((true, TimeSpan.FromMilliseconds(7)), (other.Settings.UseLeaseReads, other.RequestTimeout));
     }
 
     [Fact]

@@ -27,9 +27,9 @@ public static class SampleRecordings
             var options = SimulatedClusterOptions.Create(nodes: 3, seed) with
             {
                 JournalFor = node => node.Value switch { 1 => first, 2 => second, _ => third },
-                Settings = ProtocolSettings.Paper with { Snapshots = new() { Entries = 300, TrailingEntries = 100 } },
+                Protocol = ProtocolOptions.Paper with { Snapshots = new() { Entries = 300, TrailingEntries = 100 } },
                 MaxClockDrift = 0,
-                ChecksDeterminism = false,
+                CheckDeterminism = false,
             };
             Run(options, steps, onEvent);
         }
@@ -60,12 +60,12 @@ public static class SampleRecordings
         });
         nodes.StartAndAwaitLeader();
         new Workload<long, int, long>(nodes, definition, new SeededRandom(1)).StartClients(3);
-        cluster.RunUntil(_ => count >= steps / 2, TimeSpan.FromDays(1));
+        cluster.TryRunUntil(_ => count >= steps / 2, TimeSpan.FromDays(1));
         var leader = nodes.Leader;
         cluster.Crash(leader);
         cluster.RunFor(TimeSpan.FromMilliseconds(500));
         cluster.Restart(leader);
-        cluster.RunUntil(_ => count >= steps, TimeSpan.FromDays(1));
+        cluster.TryRunUntil(_ => count >= steps, TimeSpan.FromDays(1));
     }
 
     /// <summary>Adds numbers. From a limit on it is not deterministic: it also adds the number of its calls.</summary>

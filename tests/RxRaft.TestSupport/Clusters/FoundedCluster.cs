@@ -15,14 +15,14 @@ public static class FoundedCluster
 
     /// <summary>Starts a node for the first time.</summary>
     /// <param name="content">Its term, vote and log; by default none.</param>
-    public static Transition Boot(NodeId node, ClusterConfiguration members, ProtocolSettings settings, PersistentState? content = null) =>
+    public static Transition Boot(NodeId node, ClusterConfiguration members, ProtocolOptions settings, PersistentState? content = null) =>
         Raft.Boot(node, ClusterConfiguration.Empty, settings, CreateStorage(node, members, settings, content), startId: node.Value);
 
     /// <summary>Creates the storage of a node before its first start. That start must have the node's id as its start id.</summary>
     /// <param name="members">The first members, unless the snapshot of the log has some. Empty for a node that is yet to be added.</param>
     /// <param name="content">Its term, vote and log; by default none.</param>
     public static PersistentState CreateStorage(
-        NodeId node, ClusterConfiguration members, ProtocolSettings settings, PersistentState? content = null)
+        NodeId node, ClusterConfiguration members, ProtocolOptions settings, PersistentState? content = null)
     {
         var (term, vote, log) = content ?? PersistentState.Empty;
         var first = AddMetadata(log.Snapshot.Configuration.IsEmpty ? members : log.Snapshot.Configuration, settings);
@@ -35,18 +35,18 @@ public static class FoundedCluster
     }
 
     /// <summary>Returns what a node says about itself in its first run: the <see cref="RaftMessage.Sender"/> of its messages.</summary>
-    public static NodeInfo GetInfo(NodeId node, ProtocolSettings settings)
+    public static NodeInfo GetInfo(NodeId node, ProtocolOptions settings)
     {
         var timeouts = GetTimeouts(settings);
         return new(Identity, new(node.Value), StartCount: 1, StartId: node.Value, ClusterMetadata.MaxLibraryLevel, timeouts, timeouts)
         {
             FeatureLevelLimit = settings.FeatureLevelLimit,
-            ServesLeaseReads = settings.LeaseReads,
+            ServesLeaseReads = settings.UseLeaseReads,
         };
     }
 
     /// <summary>Makes a list of members a configuration of the cluster, as a leader appends it.</summary>
-    public static ClusterConfiguration AddMetadata(ClusterConfiguration members, ProtocolSettings settings)
+    public static ClusterConfiguration AddMetadata(ClusterConfiguration members, ProtocolOptions settings)
     {
         if (members.IsEmpty) return members;
 
@@ -54,6 +54,6 @@ public static class FoundedCluster
         return members with { Metadata = new(ClusterMetadata.MaxLibraryLevel, Identity, GetTimeouts(settings), disks, Removed: []) };
     }
 
-    private static Timeouts GetTimeouts(ProtocolSettings settings) =>
+    private static Timeouts GetTimeouts(ProtocolOptions settings) =>
         new(settings.MinElectionTimeout, settings.MaxElectionTimeout, settings.HeartbeatInterval, settings.ClockDriftBound);
 }

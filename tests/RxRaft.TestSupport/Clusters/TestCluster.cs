@@ -28,26 +28,26 @@ public class TestCluster
 
     private readonly SortedDictionary<NodeId, Member> members = [];
     private readonly PriorityQueue<Action, (TimeSpan At, long Number)> events = new();
-    private readonly ProtocolSettings settings;
+    private readonly ProtocolOptions settings;
     private readonly Func<ITestReplica> createReplica;
     private long eventCount;
     private ulong requests, lastStartId = 100;
 
     /// <summary>Starts the voters with empty logs.</summary>
-    public TestCluster(ProtocolSettings settings, params NodeId[] voters) : this(settings, () => new TextReplica())
+    public TestCluster(ProtocolOptions settings, params NodeId[] voters) : this(settings, () => new TextReplica())
     {
         foreach (var voter in voters) StartFounder(voter, ClusterConfiguration.OfNodes(toSeq(voters)));
     }
 
     /// <summary>Starts S1, S2 and so on with these terms, votes and logs.</summary>
-    public TestCluster(ProtocolSettings settings, params PersistentState[] contents) : this(settings, () => new TextReplica())
+    public TestCluster(ProtocolOptions settings, params PersistentState[] contents) : this(settings, () => new TextReplica())
     {
         var voters = ClusterConfiguration.Of([.. Enumerable.Range(1, contents.Length).Select(id => (ulong)id)]);
         foreach (var (voter, content) in voters.Members.Zip(contents)) StartFounder(voter, voters, content);
     }
 
     /// <summary>Creates a cluster without nodes.</summary>
-    protected TestCluster(ProtocolSettings settings, Func<ITestReplica> createReplica) =>
+    protected TestCluster(ProtocolOptions settings, Func<ITestReplica> createReplica) =>
         (this.settings, this.createReplica) = (settings, createReplica);
 
     /// <summary>Returns whether a message (sender, receiver, message) is lost.</summary>

@@ -12,7 +12,7 @@ internal static class GoldenDefects
     {
         var step = Raft.Step(state, input);
         return step.State.ElectionDeadline == state.ElectionDeadline ? step
-            : step with { State = step.State with { ElectionDeadline = input.At + state.Settings.MaxElectionTimeout } };
+            : step with { State = step.State with { ElectionDeadline = input.At + state.Options.MaxElectionTimeout } };
     }
 
     /// <summary>§6.2: a leader without answers from a quorum does not step down.</summary>
@@ -43,5 +43,5 @@ internal static class GoldenDefects
 
     /// <summary>§6.4: a leader serves reads without a round of heartbeats.</summary>
     public static Transition ReadWithoutHeartbeats(NodeState state, Input input) =>
-        Raft.Step(state with { Settings = state.Settings with { LeaseReads = true } }, input);
+        Raft.Step(state with { Options = state.Options with { UseLeaseReads = true } }, input);
 }

@@ -257,11 +257,11 @@ public sealed class ModelCheckerDefectTests
             (new NodeId(1), PersistentStates.Create(3, None, 1, 2)),
             (new NodeId(2), PersistentStates.Create(3, new NodeId(3), 1)),
             (new NodeId(3), PersistentStates.Create(3, new NodeId(3), 1, 3))),
-        Settings = ProtocolSettings.Paper with { Limits = new() { MaxAppendBytes = 1, MaxInflightAppends = 1 } },
+        Settings = ProtocolOptions.Paper with { Limits = new() { MaxAppendBytes = 1, MaxInflightAppends = 1 } },
     };
 
-    private static ProtocolSettings FrequentSnapshots =>
-        ProtocolSettings.Paper with { Snapshots = new SnapshotPolicy { Entries = 1, TrailingEntries = 0 } };
+    private static ProtocolOptions FrequentSnapshots =>
+        ProtocolOptions.Paper with { Snapshots = new SnapshotPolicy { Entries = 1, TrailingEntries = 0 } };
 
     /// <summary>A log with one entry, which was replaced by a snapshot.</summary>
     private static PersistentState CompactedState

@@ -44,7 +44,7 @@ public sealed class JournalReplayTests
     public async Task Nodes_with_a_TCP_network_are_replayed()
     {
         var cluster = ClusterConfiguration.Of(1, 2, 3);
-        var clusterId = new ClusterId("recorded");
+        var clusterId = new ClusterName("recorded");
         var transports = cluster.Members.ToDictionary(
             id => id, id => TcpTransport.Start(new TcpTransportOptions(clusterId, id, new(IPAddress.Loopback, 0))));
         foreach (var (id, transport) in transports)
@@ -66,7 +66,7 @@ public sealed class JournalReplayTests
             InitialConfiguration = cluster,
             Transport = getTransport(id),
             Storage = new InMemoryStorage(),
-            Settings = ProtocolSettings.Paper with { Snapshots = TestJournals.FrequentSnapshots },
+            Protocol = ProtocolOptions.Paper with { Snapshots = TestJournals.FrequentSnapshots },
             Journal = journals[id],
         }, KeyValueStateMachine.Instance)).ToArray();
         await Task.WhenAll(Enumerable.Range(0, 50).Select(i =>

@@ -24,7 +24,7 @@ public sealed class LongLogComparisonTests
     }
 
     private static NodeState CreateState(int entries) =>
-        FoundedCluster.Boot(new(1), ClusterConfiguration.Empty, ProtocolSettings.Paper).State with
+        FoundedCluster.Boot(new(1), ClusterConfiguration.Empty, ProtocolOptions.Paper).State with
         {
             Log = RaftLog.Empty.Append(
                 [.. Enumerable.Range(1, entries).Select(index => new LogEntry(new(new(1), new((ulong)index)), Payload.Noop.Instance))]),

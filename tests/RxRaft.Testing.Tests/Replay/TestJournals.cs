@@ -53,7 +53,7 @@ internal sealed class TestJournals : IDisposable
         using var store = KeyValueCluster.StartWithLeader(SimulatedClusterOptions.Create(3, seed) with
         {
             NewMembers = [new NodeId(4)],
-            Settings = ProtocolSettings.Paper with { Snapshots = FrequentSnapshots },
+            Protocol = ProtocolOptions.Paper with { Snapshots = FrequentSnapshots },
             JournalFor = node => journals.Find(node).Case as Journal,
         });
         for (var i = 0; i < 30; i++) store.Cluster.Await(store.Put(store.Leader, $"k{i % 7}", $"{i}"));

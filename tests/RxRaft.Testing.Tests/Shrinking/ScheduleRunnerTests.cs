@@ -106,7 +106,7 @@ public sealed class ScheduleRunnerTests
     public void Late_notification_of_a_write_belongs_to_its_own_node()
     {
         var at = TimeSpan.FromSeconds(1);
-        var settings = ProtocolSettings.Paper with { Seed = 1 };
+        var settings = ProtocolOptions.Paper with { Seed = 1 };
         var startS1 = new ScheduleEvent.NodeStart(
             0, TimeSpan.Zero, S1, ClusterConfiguration.Of(1), settings, FoundedCluster.GetInfo(S1, settings), None, BackupNumber: null);
         var startS2 = startS1 with { Number = 7, At = at, Node = S2, ListedMembers = ClusterConfiguration.Empty };

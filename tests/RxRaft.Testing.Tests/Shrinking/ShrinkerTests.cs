@@ -127,7 +127,7 @@ public sealed class ShrinkerTests
     private static Option<string> FindLateElectionTimeout(SimulationEvent currentEvent) =>
         currentEvent is SimulationEvent.Stepped(_, _, var before, var step)
         && step.Reasons.Exists(reason => reason is Reason.LeaderTimedOut { Leader.IsSome: true })
-        && before.ElectionDeadline - before.LastLeaderContact > before.Settings.MaxElectionTimeout
+        && before.ElectionDeadline - before.LastLeaderContact > before.Options.MaxElectionTimeout
             ? "Late election timeout"
             : None;
 }

@@ -23,7 +23,7 @@ public sealed class ClusterPropertiesTests
     }
 
     private static NodeState Boot(NodeId node, ulong term, int entries) => FoundedCluster.Boot(
-        node, ClusterConfiguration.Of(1, 2, 3), ProtocolSettings.Paper with { Seed = 1 },
+        node, ClusterConfiguration.Of(1, 2, 3), ProtocolOptions.Paper with { Seed = 1 },
         PersistentStates.Create(term, None, [.. Enumerable.Repeat(1ul, entries)])).State;
 
     private static SimulationEvent.Stepped Commit(NodeState node, ulong commitIndex) =>
@@ -41,7 +41,7 @@ public sealed class ClusterPropertiesTests
         return new(TimeSpan.Zero, node, state, step);
 
         Input.Receive ReceiveFromS1(RaftMessage message) =>
-            new(Nodes[0], message with { Sender = FoundedCluster.GetInfo(Nodes[0], state.Settings) }) { At = state.Now };
+            new(Nodes[0], message with { Sender = FoundedCluster.GetInfo(Nodes[0], state.Options) }) { At = state.Now };
     }
 
     private static NodeState Step(NodeState state, Input input) => Raft.Step(state, input).State;

@@ -35,10 +35,10 @@ public sealed class DefectTests
     [Fact]
     public void Defect_6_polled_election_timer_detects_a_crashed_leader_too_late()
     {
-        var maximum = ProtocolSettings.Paper.MaxElectionTimeout;
+        var maximum = ProtocolOptions.Paper.MaxElectionTimeout;
 
         Assert.True(GetLongestTimeWithoutLeader(Raft.Step) <= maximum);
-        Assert.True(GetLongestTimeWithoutLeader(Defects.PollElectionTimer()) > maximum + ProtocolSettings.Paper.MinElectionTimeout / 2);
+        Assert.True(GetLongestTimeWithoutLeader(Defects.PollElectionTimer()) > maximum + ProtocolOptions.Paper.MinElectionTimeout / 2);
     }
 
     private static void AssertDetected(
@@ -83,7 +83,7 @@ public sealed class DefectTests
                 .Subscribe(reason => longest = reason.TimeSinceContact > longest ? reason.TimeSinceContact : longest);
 
             cluster.Start();
-            Assert.True(cluster.RunUntil(IsLeaderKnownToAll, TimeSpan.FromSeconds(5)));
+            cluster.RunUntil(IsLeaderKnownToAll, TimeSpan.FromSeconds(5));
             cluster.RunFor(TimeSpan.FromMilliseconds(700 + 10 * (int)seed));
             cluster.Leader.IfSome(cluster.Crash);
             cluster.RunFor(TimeSpan.FromSeconds(1));

@@ -44,5 +44,5 @@ public sealed class DurabilityCheckTests
     private static bool CanSend(RaftMessage message) => DurabilityCheck.CanSend(Boot(Durable), S2, message, Durable);
 
     private static NodeState Boot(PersistentState storage) =>
-        FoundedCluster.Boot(S1, ClusterConfiguration.Of(1, 2, 3), ProtocolSettings.Paper with { Seed = 1 }, storage).State;
+        FoundedCluster.Boot(S1, ClusterConfiguration.Of(1, 2, 3), ProtocolOptions.Paper with { Seed = 1 }, storage).State;
 }

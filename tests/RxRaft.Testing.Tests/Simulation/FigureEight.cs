@@ -28,7 +28,7 @@ internal sealed class FigureEight : IDisposable
         {
             Step = Step,
             Network = NetworkFaults.None with { MinLatency = Latency, MaxLatency = Latency },
-            Settings = ProtocolSettings.Paper with
+            Protocol = ProtocolOptions.Paper with
             {
                 Limits = new() { MaxAppendBytes = 1, MaxInflightAppends = 1, MaxBacklogBytes = GetSize(entries: 2) - 1 },
             },
@@ -141,5 +141,5 @@ internal sealed class FigureEight : IDisposable
         Cluster.GetState(leader).Role is Role.Leader role ? role.Followers[follower].MatchIndex : LogIndex.Zero;
 
     private void RunUntil(Func<bool> condition, string description) =>
-        Assert.True(Cluster.RunUntil(_ => condition(), Timeout), $"did not happen: {description}, seed {Cluster.Seed}");
+        Assert.True(Cluster.TryRunUntil(_ => condition(), Timeout), $"did not happen: {description}, seed {Cluster.Seed}");
 }

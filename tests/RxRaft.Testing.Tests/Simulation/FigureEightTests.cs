@@ -52,7 +52,7 @@ public sealed class FigureEightTests
                 .Select(rejection => rejection.Voter).Distinct().Order());
 
         figure.Cluster.Network.HealAll();
-        Assert.True(figure.Cluster.RunUntil(cluster => cluster.Leader.IsSome && figure.CommitIndex > 3, TimeSpan.FromSeconds(10)));
+        figure.Cluster.RunUntil(cluster => cluster.Leader.IsSome && figure.CommitIndex > 3, TimeSpan.FromSeconds(10));
         Assert.Contains(figure.Leader.Leader, new[] { S2, S3 });
         Assert.StartsWith("1 2 4", figure.Logs[(int)figure.Leader.Leader.Value - 1], StringComparison.Ordinal);
     }

@@ -121,7 +121,7 @@ public sealed class LeaderLeaseTests
     private static Transition UseTooLongLease(NodeState state, Input input)
     {
         var step = Raft.Step(state, input);
-        return step with { State = step.State with { Settings = step.State.Settings with { ClockDriftBound = -0.9 } } };
+        return step with { State = step.State with { Options = step.State.Options with { ClockDriftBound = -0.9 } } };
     }
 
     private static Option<PropertyViolationException> IsolateLeader(ulong seed, Func<NodeState, Input, Transition> step)
@@ -136,7 +136,7 @@ public sealed class LeaderLeaseTests
     {
         var cluster = new SimulatedCluster(SimulatedClusterOptions.Create(nodes, seed) with { Step = step }, new TestScheduler());
         cluster.Start();
-        Assert.True(cluster.RunUntil(current => current.Leader.IsSome, TimeSpan.FromSeconds(5)));
+        cluster.RunUntil(current => current.Leader.IsSome, TimeSpan.FromSeconds(5));
         return cluster;
     }
 

@@ -14,7 +14,7 @@ public sealed class RandomFaultTests
             elections += toSeq(cluster.Nodes).Map(node => cluster.GetState(node).CurrentTerm.Value).Max();
 
             RandomFaults.Stop(cluster);
-            Assert.True(cluster.RunUntil(HaveAllNodesSameLeader, TimeSpan.FromSeconds(5)), $"no leader after the faults, seed {seed}");
+            Assert.True(cluster.TryRunUntil(HaveAllNodesSameLeader, TimeSpan.FromSeconds(5)), $"no leader after the faults, seed {seed}");
         }
 
         Assert.True(elections > 400, $"too few faults: only {elections} elections");

@@ -176,7 +176,7 @@ public sealed class RestoredClusterTests : IDisposable
 
         foreach (var node in cluster.Nodes.Take(runningNodes)) cluster.Restart(node);
 
-        Assert.True(cluster.RunUntil(_ => !cluster.GetState(S1).IsServicePaused, 5 * Long));
+        cluster.RunUntil(_ => !cluster.GetState(S1).IsServicePaused, 5 * Long);
         Assert.InRange(cluster.GetState(S1).CurrentTerm.Value, date, date + 10_000);
         Assert.Equal(cluster.GetState(S1).CurrentTerm, cluster.GetState(S1).Configuration.Metadata.RestoreTerm);
     }
@@ -188,7 +188,7 @@ public sealed class RestoredClusterTests : IDisposable
         cluster.Restart(S1);
         var resets = new List<string>();
 
-        GetNode(S1).Changes().Subscribe(item => resets.AddRange(item is FeedItem<string, string, int>.Reset reset ? [reset.State] : []));
+        GetNode(S1).ObserveChanges().Subscribe(item => resets.AddRange(item is FeedItem<string, string, int>.Reset reset ? [reset.State] : []));
         cluster.RunFor(Long);
 
         Assert.Equal(["", "a timer restored"], resets);
@@ -208,15 +208,15 @@ public sealed class RestoredClusterTests : IDisposable
         Assert.Equal("a timer x restored y z", GetNode(S1).ReadStale().State);
 
         void Import(params string[] rows) =>
-            cluster.Await(GetNode(S1).ProposeStream("rows", applied => rows[(int)applied..].ToObservable()).ToTask());
+            cluster.Await(GetNode(S1).ProposeResumable("rows", applied => rows[(int)applied..].ToObservable()).ToTask());
     }
 
     private static SimulatedCluster Create(
         int nodes, ClusterOrigin origin = ClusterOrigin.Bootstrapped, ulong? minTerm = null, params NodeId[] joining)
     {
         var options = SimulatedClusterOptions.Create(nodes, seed: 1).WithStateMachine(new Diary());
-        var settings = options.Settings with { MinTerm = minTerm };
-        return new(options with { Origin = origin, NewMembers = joining, Settings = settings }, new HistoricalScheduler());
+        var settings = options.Protocol with { MinTerm = minTerm };
+        return new(options with { Origin = origin, NewMembers = joining, Protocol = settings }, new HistoricalScheduler());
     }
 
     private RaftNode<string, string, int> GetNode(NodeId node) => cluster.GetNode<string, string, int>(node);

@@ -37,7 +37,7 @@ public sealed class SimulatedClusterTests
 
         Assert.True(cluster.Leader.IsNone);
         cluster.Restart(leader);
-        Assert.True(cluster.RunUntil(view => view.Leader.IsSome, TimeSpan.FromSeconds(1)));
+        cluster.RunUntil(view => view.Leader.IsSome, TimeSpan.FromSeconds(1));
     }
 
     [Fact]
@@ -84,7 +84,7 @@ public sealed class SimulatedClusterTests
             var leader = cluster.Leader.IfNone(S1);
             foreach (var other in toSeq(cluster.Nodes).Filter(node => node != leader)) cluster.Network.CutLink(other, leader);
 
-            Assert.True(cluster.RunUntil(current => current.Leader.Exists(known => known != leader), TimeSpan.FromSeconds(3)),
+            Assert.True(cluster.TryRunUntil(current => current.Leader.Exists(known => known != leader), TimeSpan.FromSeconds(3)),
                 $"{leader} receives no messages and is still leader, seed {seed}");
         }
     }
@@ -157,7 +157,7 @@ public sealed class SimulatedClusterTests
             };
             using var cluster = new SimulatedCluster(options, new TestScheduler());
             cluster.Start();
-            Assert.True(cluster.RunUntil(current => current.GetState(S1).Role is Role.Candidate, TimeSpan.FromSeconds(1)));
+            cluster.RunUntil(current => current.GetState(S1).Role is Role.Candidate, TimeSpan.FromSeconds(1));
             cluster.RunFor(TimeSpan.FromMilliseconds(50));                          // half of the write
             cluster.Crash(S1);
             cluster.Restart(S1);
@@ -213,7 +213,7 @@ public sealed class SimulatedClusterTests
     {
         var cluster = new SimulatedCluster(options, new TestScheduler());
         cluster.Start();
-        Assert.True(cluster.RunUntil(current => current.Leader.IsSome, TimeSpan.FromSeconds(5)));
+        cluster.RunUntil(current => current.Leader.IsSome, TimeSpan.FromSeconds(5));
         cluster.RunFor(TimeSpan.FromMilliseconds(100));
         return cluster;
     }

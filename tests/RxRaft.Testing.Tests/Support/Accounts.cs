@@ -56,16 +56,16 @@ internal sealed class NewAccount(bool declaresReset = true, bool declaresNote = 
 /// <summary>Clusters with both versions of the account, in short.</summary>
 internal static class Accounts
 {
-    public static readonly ProtocolSettings FrequentSnapshots =
-        ProtocolSettings.Paper with { Snapshots = new() { Entries = 2, TrailingEntries = 0 } };
+    public static readonly ProtocolOptions FrequentSnapshots =
+        ProtocolOptions.Paper with { Snapshots = new() { Entries = 2, TrailingEntries = 0 } };
 
     public static SimulatedCluster Start<TState, TCommand, TResult>(
-        IStateMachine<TState, TCommand, TResult> stateMachine, ProtocolSettings? settings = null,
+        IStateMachine<TState, TCommand, TResult> stateMachine, ProtocolOptions? settings = null,
         ClusterOrigin origin = ClusterOrigin.Blank, ulong seed = 1) =>
         new SimulatedCluster(
             SimulatedClusterOptions.Create(3, seed).WithStateMachine(stateMachine) with
             {
-                Settings = settings ?? ProtocolSettings.Paper,
+                Protocol = settings ?? ProtocolOptions.Paper,
                 Origin = origin,
             },
             new HistoricalScheduler()).Start();
@@ -93,7 +93,7 @@ internal static class Accounts
 
         public string AwaitAlarm(NodeId node)
         {
-            cluster.RunUntil(_ => !cluster.GetState(node).Alarms.IsEmpty, TimeSpan.FromSeconds(2));
+            cluster.TryRunUntil(_ => !cluster.GetState(node).Alarms.IsEmpty, TimeSpan.FromSeconds(2));
             return Assert.Single(cluster.GetState(node).Alarms).Message;
         }
     }

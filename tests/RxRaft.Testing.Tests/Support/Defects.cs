@@ -90,7 +90,7 @@ internal static class Defects
 
     private static NodeState RestartElectionTimer(NodeState state, Input input)
     {
-        var (timeout, randomness) = state.Randomness.NextBetween(state.Settings.MinElectionTimeout, state.Settings.MaxElectionTimeout);
+        var (timeout, randomness) = state.Randomness.NextBetween(state.Options.MinElectionTimeout, state.Options.MaxElectionTimeout);
         return state with { Now = input.At, ElectionDeadline = input.At + timeout, Randomness = randomness };
     }
 
@@ -152,7 +152,7 @@ internal static class Defects
     private static Transition StartSecondPart(NodeState state, Input input)
     {
         var role = (Role.Candidate)state.Role;
-        var retryDeadline = input.At + state.Settings.HeartbeatInterval;
+        var retryDeadline = input.At + state.Options.HeartbeatInterval;
         var candidate = RestartElectionTimer(state, input) with
         {
             VotedFor = state.Self,

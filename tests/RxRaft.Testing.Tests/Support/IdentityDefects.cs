@@ -24,7 +24,7 @@ internal static class IdentityDefects
 
     /// <summary>Each node uses the timeouts with which it was started, whatever the cluster has agreed on.</summary>
     public static Transition UseOwnTimeouts(NodeState state, Input input) =>
-        Raft.Step(state with { Settings = state.Identity.Info.ConfiguredTimeouts.ApplyTo(state.Settings) }, input);
+        Raft.Step(state with { Options = state.Identity.Info.ConfiguredTimeouts.ApplyTo(state.Options) }, input);
 
     private static Transition TakeAsConfiguration(NodeState state, ClusterConfiguration listed)
     {

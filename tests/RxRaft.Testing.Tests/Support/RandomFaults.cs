@@ -23,7 +23,7 @@ internal static class RandomFaults
         {
             Network = Network,
             Storage = StorageFaults.Slow,
-            MaxClockDrift = ProtocolSettings.Paper.ClockDriftBound,
+            MaxClockDrift = ProtocolOptions.Paper.ClockDriftBound,
             Step = step,
         };
         var cluster = new SimulatedCluster(options, new TestScheduler());

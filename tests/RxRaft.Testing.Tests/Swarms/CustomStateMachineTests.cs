@@ -31,7 +31,7 @@ public sealed class CustomStateMachineTests
     {
         var test = new WorkloadSwarm<long, int, long>(new(new SumStateMachine(), (_, _, _) => int.MinValue));       // 11 bytes
         var seeds = Enumerable.Range(1, 2_000).Select(seed => (ulong)seed).Where(seed => SwarmPlan.FromSeed(seed).Options is var options
-            && options.Configuration.Members.Count == 1 && options.CustomizeSettings(new(1), options.Settings).Limits.MaxCommandBytes < 11);
+            && options.Configuration.Members.Count == 1 && options.CustomizeProtocol(new(1), options.Protocol).Limits.MaxCommandBytes < 11);
 
         Assert.Equal(Option<SimulationFailure>.None, test.Run(seeds.First()).Failure);
     }

@@ -12,14 +12,14 @@ public sealed class SwarmPlanTests
         foreach (var faultKind in typeof(FaultKinds).GetProperties().Where(property => property.PropertyType == typeof(bool)))
             Assert.Equal(2, plans.Select(plan => faultKind.GetValue(plan.Faults)).Distinct().Count());
         Assert.Equal(7, plans.Select(plan => plan.Options.Configuration.Members.Count).Distinct().Count());
-        Assert.All(plans, plan => Assert.Empty(plan.Options.Settings.FindProblems()));
-        Assert.All(plans, plan => Assert.True(plan.Options.MaxClockDrift <= plan.Options.Settings.ClockDriftBound));
+        Assert.All(plans, plan => Assert.Empty(plan.Options.Protocol.FindProblems()));
+        Assert.All(plans, plan => Assert.True(plan.Options.MaxClockDrift <= plan.Options.Protocol.ClockDriftBound));
         Assert.Contains(plans, plan => plan.Options.NewMembers.Count > 0);
         Assert.Contains(plans, plan => GetMaxSessions(plan) > plan.Options.Configuration.Members.Count + plan.ClientCount);
         Assert.Contains(plans, plan => GetMaxSessions(plan) < plan.Options.Configuration.Members.Count);
         Assert.Contains(plans, plan => plan is { KeyLifetime: not null, RequestTimeout: not null, Faults.FeatureUpgrades: true });
         Assert.Contains(plans, plan => plan is { KeyLifetime: null, RequestTimeout: null });
 
-        static int GetMaxSessions(SwarmPlan plan) => plan.Options.Settings.Limits.MaxSessions;
+        static int GetMaxSessions(SwarmPlan plan) => plan.Options.Protocol.Limits.MaxSessions;
     }
 }

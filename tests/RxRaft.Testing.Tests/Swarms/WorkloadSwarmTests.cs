@@ -24,7 +24,7 @@ public sealed class WorkloadSwarmTests
     [Trait(Category.Name, Category.Slow)]
     public void Unreliable_serializer_loses_data_only_if_snapshots_are_not_read_back()
     {
-        var seed = FindSeeds(plan => plan is { SerializerLossProbability: > 0.2, Options.Settings.Snapshots.Entries: < 25 })
+        var seed = FindSeeds(plan => plan is { SerializerLossProbability: > 0.2, Options.Protocol.Snapshots.Entries: < 25 })
             .First(seed => RunWithoutReadBack(seed).Exists(failure => failure.Detail.Contains("state after", StringComparison.Ordinal)));
 
         Assert.Equal(Option<SimulationFailure>.None, KeyValueSwarm.Test.Run(seed).Failure);
@@ -32,8 +32,8 @@ public sealed class WorkloadSwarmTests
         static Option<SimulationFailure> RunWithoutReadBack(ulong seed)
         {
             var plan     = SwarmPlan.FromSeed(seed);
-            var settings = plan.Options.Settings with { Snapshots = plan.Options.Settings.Snapshots with { MaxVerifiedBytes = 0 } };
-            return KeyValueSwarm.Test.Run(seed, plan with { Options = plan.Options with { Settings = settings } }).Failure;
+            var settings = plan.Options.Protocol with { Snapshots = plan.Options.Protocol.Snapshots with { MaxVerifiedBytes = 0 } };
+            return KeyValueSwarm.Test.Run(seed, plan with { Options = plan.Options with { Protocol = settings } }).Failure;
         }
     }
 
@@ -44,9 +44,9 @@ public sealed class WorkloadSwarmTests
     {
         var seed = FindSeeds(plan => plan is { SerializerLossProbability: 0, Options.Configuration.Members.Count: 3 }
             && !plan.Faults.FrozenStateMachines         // they compute no digests
-            && plan.Options.Settings.Snapshots.Entries < 25 == takesSnapshots
-            && plan.Options.Settings.StateCheckInterval.TotalSeconds < 3 != takesSnapshots).First();
-        var definition = WorkloadDefinitions.KeyValue with { StateMachine = new NeverEqualStateMachine(), ChecksDeterminism = false };
+            && plan.Options.Protocol.Snapshots.Entries < 25 == takesSnapshots
+            && plan.Options.Protocol.StateCheckInterval.TotalSeconds < 3 != takesSnapshots).First();
+        var definition = WorkloadDefinitions.KeyValue with { StateMachine = new NeverEqualStateMachine(), CheckDeterminism = false };
 
         var failure = new WorkloadSwarm<StringMap, KeyValueCommand, Option<string>>(definition).Run(seed).Failure.Single();
 

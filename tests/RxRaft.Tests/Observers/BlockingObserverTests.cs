@@ -35,7 +35,7 @@ public sealed class BlockingObserverTests : IDisposable
     {
         await using var node = await StartLeader();
         using var isAnswered = new ManualResetEventSlim();
-        var stream = Task.Run(() => Enumerable.Repeat(1, 2_000).ToAsyncEnumerable().ProposeTo(node)
+        var stream = Task.Run(() => node.ProposeInOrder(Enumerable.Repeat(1, 2_000).ToAsyncEnumerable())
             .CountAsync(_ => !isAnswered.Wait(TimeSpan.FromMilliseconds(4))).AsTask());     // slow, but never long enough for a stall
         await node.States.FirstAsync(applied => applied.State > 1).ToTask().WaitAsync(MaxWait);
 
@@ -50,7 +50,7 @@ public sealed class BlockingObserverTests : IDisposable
     {
         await using var node = await StartLeader();
 
-        await Task.Run(() => Observable.Repeat(1, 100_000).ProposeTo(node, bufferSize: 100).Subscribe(_ => throw new FormatException()));
+        await Task.Run(() => node.ProposeInOrder(Observable.Repeat(1, 100_000), bufferSize: 100).Subscribe(_ => throw new FormatException()));
 
         Assert.InRange(await node.ReadAsync(sum => sum), 1, 10_000);
     }
@@ -252,7 +252,7 @@ public sealed class BlockingObserverTests : IDisposable
             InitialConfiguration = configuration,
             Transport = new InMemoryNetwork(configuration).Connect(id),
             Storage = new InMemoryStorage(),
-            Settings = ProtocolSettings.Paper with { MinElectionTimeout = MaxWait, MaxElectionTimeout = 2 * MaxWait },
+            Protocol = ProtocolOptions.Paper with { MinElectionTimeout = MaxWait, MaxElectionTimeout = 2 * MaxWait },
             RequestTimeout = MaxWait,
         }, new Sum());
         await node.ReadAsync(sum => sum).WaitAsync(MaxWait);

@@ -30,7 +30,7 @@ public sealed class JournalTests
     [Fact]
     public void Last_reported_state_is_the_last_recorded_one_also_if_a_step_follows_the_stop()
     {
-        var first = FoundedCluster.Boot(new(1), ClusterConfiguration.Of(1), ProtocolSettings.Paper).State;
+        var first = FoundedCluster.Boot(new(1), ClusterConfiguration.Of(1), ProtocolOptions.Paper).State;
         var reported = first;
         using (var journal = Journal.Open(files, JournalOptions.Default))
         {

@@ -55,7 +55,7 @@ public sealed class NodeBackupsTests
         InitialConfiguration = ThreeVoters,
         Transport = new InMemoryNetwork(ThreeVoters).Connect(OldCluster.S1),
         Storage = storage,
-        Settings = ProtocolSettings.Paper,
+        Protocol = ProtocolOptions.Paper,
         RequestTimeout = requestTimeout,
     });
 }

@@ -8,11 +8,11 @@ namespace RxRaft.Tests;
 /// <summary>The storage of S1 in a used cluster: a snapshot at index 3, and the entries 2 to 12 with two configurations.</summary>
 internal static class OldCluster
 {
-    public static readonly ClusterId Name = TemporaryDirectory.Cluster;
+    public static readonly ClusterName Name = TemporaryDirectory.Cluster;
     public static readonly NodeId S1 = new(1);
     public static readonly Term Term = new(5);
     public static readonly ClusterMetadata Metadata = new(
-        ClusterMetadata.MaxLibraryLevel, new(77), Timeouts.From(ProtocolSettings.Paper), NodeMap.Of((S1, new DiskId(11))),
+        ClusterMetadata.MaxLibraryLevel, new(77), Timeouts.From(ProtocolOptions.Paper), NodeMap.Of((S1, new DiskId(11))),
         NodeSet.Of(new NodeId(9)));
 
     public static readonly NodeMetadata Stored = new(

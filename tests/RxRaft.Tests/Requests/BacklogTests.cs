@@ -113,7 +113,7 @@ public sealed class BacklogTests : IDisposable
         SlowDown(SlowCommand);
         Propose(Leader, count: 1_000);
 
-        var result = Observable.Return(1).ProposeTo(Leader).ToTask();
+        var result = Leader.ProposeInOrder(Observable.Return(1)).ToTask();
 
         Assert.InRange(Await(result, 2 * Second), 1, 2 * (int)ShortBacklog);
     }
@@ -152,7 +152,7 @@ public sealed class BacklogTests : IDisposable
     private void Start(Limits? limits = null)
     {
         var options = SimulatedClusterOptions.Create(3, seed: 1).WithStateMachine(new Counter());
-        options = options with { Settings = options.Settings with { Limits = limits ?? new() } };
+        options = options with { Protocol = options.Protocol with { Limits = limits ?? new() } };
         cluster = new SimulatedCluster(options, scheduler).Start();
         cluster.RunFor(2 * Second);
         foreach (var node in cluster.Nodes) cluster.Await(GetNode(node).ProposeAsync(0));      // opens its session
@@ -172,7 +172,7 @@ public sealed class BacklogTests : IDisposable
         return cluster.Await(task);
     }
 
-    private bool RunUntil(Func<bool> condition, TimeSpan limit) => cluster.RunUntil(_ =>
+    private bool RunUntil(Func<bool> condition, TimeSpan limit) => cluster.TryRunUntil(_ =>
     {
         var backlogs = cluster.Nodes.Select(cluster.GetState).Select(state => state.Log.LastIndex.Value - state.LastApplied.Value);
         maxBacklog = Math.Max(maxBacklog, backlogs.Max());

@@ -10,7 +10,7 @@ using Microsoft.Reactive.Testing;
 
 namespace RxRaft.Tests;
 
-/// <summary><c>commands.ProposeTo(node)</c>: pipelined, in order, each once; after a failure the applied commands are a prefix.</summary>
+/// <summary><c>node.ProposeInOrder(commands)</c>: pipelined, in order, each once; after a failure the applied commands are a prefix.</summary>
 public sealed class CommandStreamTests : IDisposable
 {
     private static readonly TimeSpan Millisecond = TimeSpan.FromMilliseconds(1);
@@ -33,7 +33,7 @@ public sealed class CommandStreamTests : IDisposable
         Start();
         var startedAt = cluster.Now;
 
-        Run(Numbers(1_000).ProposeTo(Follower));
+        Run(Follower.ProposeInOrder(Numbers(1_000)));
 
         Assert.InRange(cluster.Now - startedAt, TimeSpan.Zero, 50 * Millisecond);
         AssertAppliedInOrder(1_000);
@@ -50,7 +50,7 @@ public sealed class CommandStreamTests : IDisposable
         cluster.Schedule(30 * Millisecond, () => cluster.Network.IsolateNode(follower.Id));
         cluster.Schedule(40 * Millisecond, cluster.Network.HealAll);
 
-        Run(OnePerMillisecond(100).ProposeTo(follower));
+        Run(follower.ProposeInOrder(OnePerMillisecond(100)));
 
         AssertAppliedInOrder(100);
     }
@@ -63,7 +63,7 @@ public sealed class CommandStreamTests : IDisposable
     {
         Start(seed, network: NetworkFaults.Unreliable);
 
-        Run(OnePerMillisecond(60).ProposeTo(Follower));
+        Run(Follower.ProposeInOrder(OnePerMillisecond(60)));
 
         AssertAppliedInOrder(60);
     }
@@ -74,7 +74,7 @@ public sealed class CommandStreamTests : IDisposable
         Start();
         cluster.Schedule(30 * Millisecond, () => cluster.Kill(Leader.Id));
 
-        Run(OnePerMillisecond(100).ProposeTo(Follower));
+        Run(Follower.ProposeInOrder(OnePerMillisecond(100)));
 
         AssertAppliedInOrder(100);
     }
@@ -84,7 +84,7 @@ public sealed class CommandStreamTests : IDisposable
     {
         Start(limits: new() { MaxPendingProposals = 8 });
 
-        Run(Numbers(300).ProposeTo(Leader));
+        Run(Leader.ProposeInOrder(Numbers(300)));
 
         AssertAppliedInOrder(300);
         Assert.InRange(Leader.State.Log.LastIndex.Value, 300ul, 900ul);
@@ -95,7 +95,7 @@ public sealed class CommandStreamTests : IDisposable
     {
         Start();
 
-        Run(Numbers(50).Publish(shared => shared.Zip(shared.ProposeTo(Leader), (command, result) => command == $"{result}" ? result : 0)));
+        Run(Numbers(50).Publish(shared => shared.Zip(Leader.ProposeInOrder(shared), (command, result) => command == $"{result}" ? result : 0)));
 
         AssertAppliedInOrder(50);
     }
@@ -105,7 +105,7 @@ public sealed class CommandStreamTests : IDisposable
     {
         Start();
 
-        Run(Of("1", "2", "throws", "3").ProposeTo(Follower));
+        Run(Follower.ProposeInOrder(Of("1", "2", "throws", "3")));
 
         Assert.IsType<CommandFailedException>(AssertFailed(applied: 2, uncertain: 0));
         Assert.StartsWith("The first 2 commands of this run were applied, and no later one.", error!.Message, StringComparison.Ordinal);
@@ -116,7 +116,7 @@ public sealed class CommandStreamTests : IDisposable
     {
         Start(limits: new() { MaxCommandBytes = 5 });
 
-        Run(Of("1", "too large", "2").ProposeTo(Leader));
+        Run(Leader.ProposeInOrder(Of("1", "too large", "2")));
 
         var rejection = Assert.IsType<RaftRequestException>(AssertFailed(applied: 1, uncertain: 0));
         Assert.Equal(RejectionCause.TooLarge, Assert.IsType<RequestOutcome.Rejected>(rejection.Outcome).Cause);
@@ -127,7 +127,7 @@ public sealed class CommandStreamTests : IDisposable
     {
         Start();
 
-        Run(Of("1", null!, "2").ProposeTo(Leader));
+        Run(Leader.ProposeInOrder(Of("1", null!, "2")));
 
         Assert.IsType<ArgumentNullException>(AssertFailed(applied: 1, uncertain: 0));
     }
@@ -138,7 +138,7 @@ public sealed class CommandStreamTests : IDisposable
         Start();
         var failure = new InvalidOperationException();
 
-        Run(Numbers(3).Concat(Observable.Throw<string>(failure)).ProposeTo(Follower));
+        Run(Follower.ProposeInOrder(Numbers(3).Concat(Observable.Throw<string>(failure))));
 
         Assert.Equal([1, 2, 3], results);
         Assert.Same(failure, error);
@@ -150,7 +150,7 @@ public sealed class CommandStreamTests : IDisposable
         Start(limits: new() { MaxSessions = 1 });
         cluster.Schedule(50 * Millisecond, () => _ = Leader.ProposeAsync("other"));
 
-        Run(Of("1").Concat(Of("2", "3").Delay(100 * Millisecond, scheduler)).ProposeTo(Leader));
+        Run(Leader.ProposeInOrder(Of("1").Concat(Of("2", "3").Delay(100 * Millisecond, scheduler))));
 
         AssertAppliedInOrder(3);
     }
@@ -164,7 +164,7 @@ public sealed class CommandStreamTests : IDisposable
         cluster.Schedule(110 * Millisecond, () => _ = Leader.ProposeAsync("other"));
         cluster.Schedule(150 * Millisecond, cluster.Network.HealAll);
 
-        Run(Of("1").Concat(Of("2").Delay(100 * Millisecond, scheduler)).ProposeTo(follower));
+        Run(follower.ProposeInOrder(Of("1").Concat(Of("2").Delay(100 * Millisecond, scheduler))));
 
         var failure = Assert.IsType<RaftRequestException>(AssertFailed(applied: 1, uncertain: 1));
         Assert.IsType<RequestOutcome.Unknown>(failure.Outcome);
@@ -176,7 +176,7 @@ public sealed class CommandStreamTests : IDisposable
         Start(limits: new() { MaxSessions = 2 });
         cluster.Await(Follower.ProposeAsync("other"));
 
-        Run(Enumerable.Range(1, 5).Select(number => Of($"{number}").ProposeTo(Leader)).Concat());
+        Run(Enumerable.Range(1, 5).Select(number => Leader.ProposeInOrder(Of($"{number}"))).Concat());
 
         AssertAppliedInOrder(5);
         Assert.IsType<RequestOutcome<int>.Applied>(cluster.Await(Follower.TryProposeAsync("other")));
@@ -186,10 +186,10 @@ public sealed class CommandStreamTests : IDisposable
     public void Session_that_has_expired_between_two_streams_is_replaced()
     {
         Start(limits: new() { MaxSessions = 1 });
-        Run(Of("1").ProposeTo(Leader));
+        Run(Leader.ProposeInOrder(Of("1")));
         cluster.Await(Follower.ProposeAsync("other"));
 
-        Run(Of("2", "3").ProposeTo(Leader));
+        Run(Leader.ProposeInOrder(Of("2", "3")));
 
         AssertAppliedInOrder(3);
     }
@@ -200,7 +200,7 @@ public sealed class CommandStreamTests : IDisposable
         Start();
         var (follower, commands) = (Follower, new Subject<string>());
         cluster.Await(follower.ProposeAsync("other"));
-        using var stream = commands.ProposeTo(follower).Subscribe(results.Add);
+        using var stream = follower.ProposeInOrder(commands).Subscribe(results.Add);
         commands.OnNext("1");
         cluster.RunFor(30 * Millisecond);
         cluster.Network.IsolateNode(follower.Id);
@@ -219,7 +219,7 @@ public sealed class CommandStreamTests : IDisposable
     {
         Start();
 
-        Run(Numbers(100).ProposeTo(Leader, bufferSize: 10));
+        Run(Leader.ProposeInOrder(Numbers(100), bufferSize: 10));
 
         Assert.Contains("raise bufferSize", AssertFailed(applied: 11, uncertain: 0).Message, StringComparison.Ordinal);
     }
@@ -231,7 +231,7 @@ public sealed class CommandStreamTests : IDisposable
         var follower = Follower;
         cluster.Schedule(50 * Millisecond, () => cluster.Kill(follower.Id));
 
-        Run(Of("1").Concat(Observable.Never<string>()).ProposeTo(follower));
+        Run(follower.ProposeInOrder(Of("1").Concat(Observable.Never<string>())));
 
         Assert.IsType<ObjectDisposedException>(AssertFailed(applied: 1, uncertain: 0));
     }
@@ -241,7 +241,7 @@ public sealed class CommandStreamTests : IDisposable
     {
         Start();
         var commands = new Subject<string>();
-        var stream = commands.ProposeTo(Leader).Subscribe(results.Add);
+        var stream = Leader.ProposeInOrder(commands).Subscribe(results.Add);
         commands.OnNext("1");
         cluster.RunFor(30 * Millisecond);
         commands.OnNext("2");
@@ -259,13 +259,13 @@ public sealed class CommandStreamTests : IDisposable
         Start();
         var (commands, reasons) = (new Subject<string>(), new List<Reason>());
         using var steps = Leader.Transitions.Subscribe(step => reasons.AddRange(step.Reasons));
-        using var stream = commands.ProposeTo(Leader).Subscribe(_ => throw new FormatException());
+        using var stream = Leader.ProposeInOrder(commands).Subscribe(_ => throw new FormatException());
 
         commands.OnNext("1");
         cluster.RunFor(30 * Millisecond);
 
         Assert.False(commands.HasObservers);
-        Assert.Contains("ProposeTo", $"{Assert.Single(reasons.OfType<Reason.ObserverFailed>())}", StringComparison.Ordinal);
+        Assert.Contains("ProposeInOrder", $"{Assert.Single(reasons.OfType<Reason.ObserverFailed>())}", StringComparison.Ordinal);
     }
 
     [Fact]
@@ -275,7 +275,7 @@ public sealed class CommandStreamTests : IDisposable
         var readCount = 0;
         var commands = Enumerable.Range(1, int.MaxValue).Select(number => $"{readCount = number}").ToAsyncEnumerable();
 
-        Assert.True(cluster.Await(commands.ProposeTo(Leader).GetAsyncEnumerator().MoveNextAsync()));
+        Assert.True(cluster.Await(Leader.ProposeInOrder(commands).GetAsyncEnumerator().MoveNextAsync()));
         cluster.RunFor(100 * Millisecond);
 
         Assert.Equal(2_048, readCount);
@@ -287,7 +287,7 @@ public sealed class CommandStreamTests : IDisposable
         Start();
         using var cancellation = new CancellationTokenSource();
         var silent = Channel.CreateUnbounded<string>().Reader.ReadAllAsync();
-        var next = silent.ProposeTo(Leader).GetAsyncEnumerator(cancellation.Token).MoveNextAsync().AsTask();
+        var next = Leader.ProposeInOrder(silent).GetAsyncEnumerator(cancellation.Token).MoveNextAsync().AsTask();
 
         cancellation.Cancel();
 
@@ -308,13 +308,13 @@ public sealed class CommandStreamTests : IDisposable
             InitialConfiguration = members,
             Transport = new InMemoryNetwork(members).Connect(id),
             Storage = new InMemoryStorage(),
-            Settings = ProtocolSettings.Paper,
+            Protocol = ProtocolOptions.Paper,
         }, new TallyStateMachine());
 
         var (offered, delivered, largestLead) = (0, 0, 0);
         var source = Numbers(count).Do(_ => largestLead = Math.Max(largestLead, offered++ - Volatile.Read(ref delivered)));
 
-        var all = await source.ProposeTo(node, bufferSize).Do(_ => Interlocked.Increment(ref delivered)).ToList().ToTask();
+        var all = await node.ProposeInOrder(source, bufferSize).Do(_ => Interlocked.Increment(ref delivered)).ToList().ToTask();
 
         Assert.Equal(Enumerable.Range(1, count), all);
         Assert.InRange(largestLead, 0, bufferSize + 256 + 2_048);       // the buffer, the reader's batch, and the commands in flight
@@ -332,7 +332,7 @@ public sealed class CommandStreamTests : IDisposable
     private void Start(ulong seed = 1, Limits? limits = null, NetworkFaults? network = null)
     {
         var options = SimulatedClusterOptions.Create(3, seed).WithStateMachine(new TallyStateMachine());
-        options = options with { Settings = options.Settings with { Limits = limits ?? new() }, Network = network ?? options.Network };
+        options = options with { Protocol = options.Protocol with { Limits = limits ?? new() }, Network = network ?? options.Network };
         cluster = new SimulatedCluster(options, scheduler).Start();
         cluster.RunFor(TimeSpan.FromSeconds(2));
     }
@@ -341,7 +341,7 @@ public sealed class CommandStreamTests : IDisposable
     {
         hasEnded = false;
         using var subscription = stream.Finally(() => hasEnded = true).Subscribe(results.Add, failure => error = failure);
-        Assert.True(cluster.RunUntil(_ => hasEnded, TimeSpan.FromSeconds(60)));
+        cluster.RunUntil(_ => hasEnded, TimeSpan.FromSeconds(60));
     }
 
     private void AssertAppliedInOrder(int count)

@@ -8,7 +8,7 @@ using System.Threading;
 
 namespace RxRaft.Tests;
 
-/// <summary><c>node.ProposeStream</c> applies each command once, however its earlier runs have ended. In virtual time.</summary>
+/// <summary><c>node.ProposeResumable</c> applies each command once, however its earlier runs have ended. In virtual time.</summary>
 public sealed class NamedStreamTests : IDisposable
 {
     private const int Rows = 100;
@@ -42,7 +42,7 @@ public sealed class NamedStreamTests : IDisposable
     {
         Start();
         using var pause = new CancellationTokenSource();
-        var import = Leader.ProposeStream("import", applied => ReadRows((int)applied).ToAsyncEnumerable());
+        var import = Leader.ProposeResumable("import", applied => ReadRows((int)applied).ToAsyncEnumerable());
 
         Assert.ThrowsAny<OperationCanceledException>(() => Enumerate(import, pause.Token));
         Assert.Equal(0, Leader.ReadStale().State.Count);
@@ -112,7 +112,7 @@ public sealed class NamedStreamTests : IDisposable
     {
         Start();
         using var source = new Subject<int>();
-        var earlier = Leader.ProposeStream("import", _ => source).ToTask();
+        var earlier = Leader.ProposeResumable("import", _ => source).ToTask();
         cluster.RunFor(Second);
         Run(Import(Follower));
         cluster.RunFor(idleSeconds * Second);
@@ -127,9 +127,9 @@ public sealed class NamedStreamTests : IDisposable
     public void Idle_run_keeps_its_count_while_its_session_expires_under_other_traffic()
     {
         Start();
-        using var traffic = Observable.Interval(Second, scheduler).Select(_ => Importer.Ignored).ProposeTo(Follower).Subscribe();
+        using var traffic = Follower.ProposeInOrder(Observable.Interval(Second, scheduler).Select(_ => Importer.Ignored)).Subscribe();
 
-        Run(Leader.ProposeStream("import", _ => Observable.Interval(15 * Second, scheduler).Take(2).Select(row => (int)row)));
+        Run(Leader.ProposeResumable("import", _ => Observable.Interval(15 * Second, scheduler).Take(2).Select(row => (int)row)));
         cluster.RunFor(15 * Second);
 
         Assert.Equal(Rows - 2, Run(Import(Follower)));
@@ -142,7 +142,7 @@ public sealed class NamedStreamTests : IDisposable
         Start();
         int[] rows = [0, 1, Importer.Throws, 3];
 
-        var failure = Assert.Throws<CommandStreamException>(() => Run(Leader.ProposeStream("import", _ => rows.ToObservable())));
+        var failure = Assert.Throws<CommandStreamException>(() => Run(Leader.ProposeResumable("import", _ => rows.ToObservable())));
 
         Assert.IsType<CommandFailedException>(failure.InnerException);
         Assert.Equal(Rows - 2, Run(Import(Leader)));
@@ -154,7 +154,7 @@ public sealed class NamedStreamTests : IDisposable
     {
         Start();
         Run(Import(Leader));
-        var other = Follower.ProposeStream("other", _ => Observable.Return(Importer.Ignored));
+        var other = Follower.ProposeResumable("other", _ => Observable.Return(Importer.Ignored));
 
         var rejection = GetRejection(() => Run(other));
         Assert.Equal(RejectionCause.TooManyStreams, rejection.Cause);
@@ -176,7 +176,7 @@ public sealed class NamedStreamTests : IDisposable
             cluster.Await(Leader.ForgetStreamAsync(name), Second);
         }
 
-        int RunStream(string name) => Run(Follower.ProposeStream(name, _ => Observable.Return(Importer.Ignored)));
+        int RunStream(string name) => Run(Follower.ProposeResumable(name, _ => Observable.Return(Importer.Ignored)));
     }
 
     [Fact]
@@ -184,7 +184,7 @@ public sealed class NamedStreamTests : IDisposable
     {
         Start(limits: new() { MaxSessions = 8 });
 
-        var streams = Enumerable.Range(0, 16).Select(number => Leader.ProposeStream($"{number}", _ => Observable.Return(Importer.Ignored)));
+        var streams = Enumerable.Range(0, 16).Select(number => Leader.ProposeResumable($"{number}", _ => Observable.Return(Importer.Ignored)));
 
         Assert.Equal(16, Run(streams.Merge()));
     }
@@ -194,9 +194,9 @@ public sealed class NamedStreamTests : IDisposable
     {
         Start();
 
-        Assert.Throws<FormatException>(() => Run(Leader.ProposeStream("import", IObservable<int> (_) => throw new FormatException())));
+        Assert.Throws<FormatException>(() => Run(Leader.ProposeResumable("import", IObservable<int> (_) => throw new FormatException())));
         Assert.Throws<FormatException>(() =>
-            Enumerate(Leader.ProposeStream("import", IAsyncEnumerable<int> (_) => throw new FormatException()), CancellationToken.None));
+            Enumerate(Leader.ProposeResumable("import", IAsyncEnumerable<int> (_) => throw new FormatException()), CancellationToken.None));
     }
 
     [Fact]
@@ -205,7 +205,7 @@ public sealed class NamedStreamTests : IDisposable
         Start();
 
         Assert.All(["", new string('ü', 129), "😀"[..1]], name =>
-            Assert.Throws<ArgumentException>(nameof(name), () => Leader.ProposeStream(name, _ => Observable.Empty<int>())));
+            Assert.Throws<ArgumentException>(nameof(name), () => Leader.ProposeResumable(name, _ => Observable.Empty<int>())));
     }
 
     private static RequestOutcome.Rejected GetRejection(Action run)
@@ -219,7 +219,7 @@ public sealed class NamedStreamTests : IDisposable
         var options = SimulatedClusterOptions.Create(3, seed).WithStateMachine(new Importer());
         options = options with
         {
-            Settings = options.Settings with { SessionLifetime = 10 * Second, Limits = limits ?? new() { MaxNamedStreams = 1 } },
+            Protocol = options.Protocol with { SessionLifetime = 10 * Second, Limits = limits ?? new() { MaxNamedStreams = 1 } },
             CustomizeNode = node => node with { RequestTimeout = 2 * Second },
         };
         cluster?.Dispose();
@@ -234,7 +234,7 @@ public sealed class NamedStreamTests : IDisposable
         foreach (var node in cluster.Nodes) cluster.SlowDownStorage(node, delay);
     }
 
-    private IObservable<int> Import(RaftNode<Table, int, int> node) => node.ProposeStream("import", applied =>
+    private IObservable<int> Import(RaftNode<Table, int, int> node) => node.ProposeResumable("import", applied =>
     {
         starts.Add(applied);
         return Observable.Interval(Millisecond, scheduler).Select(offset => (int)(applied + offset)).TakeWhile(row => row < Rows);

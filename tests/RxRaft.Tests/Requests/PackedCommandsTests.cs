@@ -130,7 +130,7 @@ public sealed class PackedCommandsTests
     public void Step_has_the_same_result_in_every_role(int maxCommandBytes, int maxPendingProposals, int maxBacklogBytes)
     {
         var limits = new Limits { MaxCommandBytes = maxCommandBytes, MaxPendingProposals = maxPendingProposals };
-        var settings = ProtocolSettings.Paper with { Limits = limits with { MaxBacklogBytes = maxBacklogBytes } };
+        var settings = ProtocolOptions.Paper with { Limits = limits with { MaxBacklogBytes = maxBacklogBytes } };
         var started = FoundedCluster.Boot(new(1), ClusterConfiguration.Of(1, 2), settings).State;
         var follower = started with { Role = new Role.Follower(new NodeId(2)) };
         var leader = LeaderLifecycle.BecomeLeader(

@@ -167,7 +167,7 @@ public sealed class RaftClientTests
             InitialConfiguration = configuration,
             Transport = network.Connect(id),
             Storage = new InMemoryStorage(),
-            Settings = ProtocolSettings.Paper,
+            Protocol = ProtocolOptions.Paper,
         }, new SumStateMachine())).Strict();
         var count = 4 * Limits.Default.MaxPendingProposals;
 

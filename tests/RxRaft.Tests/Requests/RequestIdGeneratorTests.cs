@@ -62,7 +62,7 @@ public sealed class RequestIdGeneratorTests
         Id = new(nodeId),
         Transport = new InMemoryNetwork(ClusterConfiguration.Empty).Connect(new(nodeId)),
         Storage = new InMemoryStorage(),
-        Settings = ProtocolSettings.Paper with { Seed = seed },
+        Protocol = ProtocolOptions.Paper with { Seed = seed },
         Scheduler = new Microsoft.Reactive.Testing.TestScheduler(),
     };
 }

@@ -107,7 +107,7 @@ public sealed class RequestTimeoutsTests
             InitialConfiguration = members,
             Transport = new InMemoryNetwork(members).Connect(id),
             Storage = new InMemoryStorage(),
-            Settings = ProtocolSettings.Paper,
+            Protocol = ProtocolOptions.Paper,
             RequestTimeout = TimeSpan.FromMinutes(1),
         }, ListStateMachine.Instance);
 

@@ -31,7 +31,7 @@ public sealed class NodeThreadOptionsTests
             InitialConfiguration = configuration,
             Transport = network.Connect(new NodeId(1)),
             Storage = TestStorage.CreateFounded(new(1), configuration, NodeHarness.SeededSettings),
-            Settings = NodeHarness.SeededSettings,
+            Protocol = NodeHarness.SeededSettings,
             Scheduler = scheduler,
         });
         using var peer = network.Connect(new NodeId(2)).Received.SelectMany(messages => messages)
@@ -79,7 +79,7 @@ public sealed class NodeThreadOptionsTests
             InitialConfiguration = configuration,
             Transport = new InMemoryNetwork(configuration).Connect(nodeId),
             Storage = new InMemoryStorage(),
-            Settings = ProtocolSettings.Paper,
+            Protocol = ProtocolOptions.Paper,
         }, ListStateMachine.Instance);
         await node.ProposeAsync("opens the session");
 

@@ -7,9 +7,9 @@ namespace RxRaft.Tests;
 /// <summary>A node does not start with invalid options. The message names each of them with its value.</summary>
 public sealed class RaftNodeOptionsTests
 {
-    private static readonly ProtocolSettings ValidSettings = NodeHarness.SeededSettings;
+    private static readonly ProtocolOptions ValidSettings = NodeHarness.SeededSettings;
 
-    public static TheoryData<ProtocolSettings, string> InvalidSettings => new()
+    public static TheoryData<ProtocolOptions, string> InvalidSettings => new()
     {
         { ValidSettings with { HeartbeatInterval = Milliseconds(150) }, "HeartbeatInterval is 150.0 ms" },
         { ValidSettings with { HeartbeatInterval = Milliseconds(0) }, "HeartbeatInterval is 0.0 ms" },
@@ -21,7 +21,7 @@ public sealed class RaftNodeOptionsTests
 
     [Theory]
     [MemberData(nameof(InvalidSettings))]
-    public void Invalid_setting_is_reported_with_its_value(ProtocolSettings settings, string problem) =>
+    public void Invalid_setting_is_reported_with_its_value(ProtocolOptions settings, string problem) =>
         Assert.Contains(problem, GetProblems(1, ClusterConfiguration.Of(1, 2, 3), settings), StringComparison.Ordinal);
 
     [Fact]
@@ -61,7 +61,7 @@ public sealed class RaftNodeOptionsTests
                 InitialConfiguration = ClusterConfiguration.Of(0, 1),
                 Transport = network.Connect(zero),
                 Storage = new InMemoryStorage(),
-                Settings = ValidSettings,
+                Protocol = ValidSettings,
             })).Message);
         Assert.Equal("Id is S0: node ids start at 1",
             Assert.Throws<ArgumentException>(() => RaftNode.Join(new()
@@ -69,7 +69,7 @@ public sealed class RaftNodeOptionsTests
                 Id = zero,
                 Transport = network.Connect(zero),
                 Storage = new InMemoryStorage(),
-                Settings = ValidSettings,
+                Protocol = ValidSettings,
             })).Message);
     }
 
@@ -172,11 +172,11 @@ public sealed class RaftNodeOptionsTests
         Assert.Throws<ArgumentNullException>("stateMachine", () => RaftNode.Join<int, int, int>(options, null!));
         Assert.Throws<ArgumentNullException>("Transport", () => RaftNode.Start(options with { Transport = null! }));
         Assert.Throws<ArgumentNullException>("Storage", () => RaftNode.Start(options with { Storage = null! }));
-        Assert.Throws<ArgumentNullException>("Settings", () => RaftNode.Start(options with { Settings = null! }));
+        Assert.Throws<ArgumentNullException>("Settings", () => RaftNode.Start(options with { Protocol = null! }));
         Assert.Throws<ArgumentNullException>("Settings.Limits", () => RaftNode.Start(
-            options with { Settings = ValidSettings with { Limits = null! } }));
+            options with { Protocol = ValidSettings with { Limits = null! } }));
         Assert.Throws<ArgumentNullException>("Settings.Snapshots", () => RaftNode.Start(
-            options with { Settings = ValidSettings with { Snapshots = null! } }));
+            options with { Protocol = ValidSettings with { Snapshots = null! } }));
         Assert.Throws<ArgumentNullException>("options", () => RaftNode.Start(null!));
         Assert.Contains("InitialConfiguration is missing",
             Assert.Throws<ArgumentException>("options", () => RaftNode.Start(options with { InitialConfiguration = null })).Message,
@@ -185,19 +185,19 @@ public sealed class RaftNodeOptionsTests
     }
 
     /// <summary>Starts a node that must be rejected, and returns the message.</summary>
-    private static string GetProblems(ulong id, ClusterConfiguration configuration, ProtocolSettings settings) =>
+    private static string GetProblems(ulong id, ClusterConfiguration configuration, ProtocolOptions settings) =>
         GetProblems(new InMemoryNetwork(ClusterConfiguration.Of(1, 2, 3, 4)).Connect(new NodeId(id)), configuration, settings);
 
     private static string GetProblems(ITransport transport) => GetProblems(transport, ClusterConfiguration.Of(1), ValidSettings);
 
-    private static string GetProblems(ITransport transport, ClusterConfiguration configuration, ProtocolSettings settings) =>
+    private static string GetProblems(ITransport transport, ClusterConfiguration configuration, ProtocolOptions settings) =>
         Assert.Throws<ArgumentException>(() => RaftNode.Start(new()
         {
             Id = transport.NodeId,
             InitialConfiguration = configuration,
             Transport = transport,
             Storage = new InMemoryStorage(),
-            Settings = settings,
+            Protocol = settings,
         })).Message;
 
     private static TimeSpan Milliseconds(double value) => TimeSpan.FromMilliseconds(value);

@@ -11,7 +11,7 @@ namespace RxRaft.Tests;
 public sealed class SlowStateMachineTests : IAsyncLifetime
 {
     private static readonly ClusterConfiguration Configuration = ClusterConfiguration.Of(1, 2, 3);
-    private static readonly ProtocolSettings Settings = ProtocolSettings.Paper with
+    private static readonly ProtocolOptions Settings = ProtocolOptions.Paper with
     {
         MinElectionTimeout = TimeSpan.FromSeconds(1),
         MaxElectionTimeout = TimeSpan.FromSeconds(2),
@@ -33,7 +33,7 @@ public sealed class SlowStateMachineTests : IAsyncLifetime
                 InitialConfiguration = Configuration,
                 Transport = transport.Transport,
                 Storage = new InMemoryStorage(),
-                Settings = Settings,
+                Protocol = Settings,
             }, stateMachine));
         return Task.CompletedTask;
     }

@@ -111,7 +111,7 @@ public sealed class StateIntegrityTests
     public void Bad_restore_in_an_idle_cluster_raises_an_alarm_until_the_states_agree()
     {
         var cluster = new Cluster<Accounts>(CreateBank(), snapshotEntries: Deposits) { StateMachine = CreateBank(Lossy) };
-        cluster.ChecksReplay = false;       // S3 would otherwise notice it by itself
+        cluster.CheckReplay = false;       // S3 would otherwise notice it by itself
 
         cluster.Restart(3);
         Assert.Contains("S3 differs from that of S1", Assert.Single(cluster[3].State.Alarms).Message, StringComparison.Ordinal);
@@ -191,7 +191,7 @@ public sealed class StateIntegrityTests
         private readonly InMemoryNetwork network = new(ClusterConfiguration.Of(1, 2, 3));
         private readonly InMemoryStorage[] storages = [new(), new(), new()];
         private readonly Dictionary<ulong, RaftNode<TState, (string, int), long?>> nodes = [];
-        private readonly ProtocolSettings settings;
+        private readonly ProtocolOptions settings;
 
         public Cluster(Bank<TState> stateMachine, long maxVerifiedBytes = 1 << 20, int snapshotEntries = 5)
         {
@@ -209,7 +209,7 @@ public sealed class StateIntegrityTests
 
         public Bank<TState> StateMachine { get; set; }
 
-        public bool ChecksReplay { get; set; } = true;
+        public bool CheckReplay { get; set; } = true;
 
         /// <summary>All alarms that any node has published.</summary>
         public List<Alarm> Alarms { get; } = [];
@@ -227,7 +227,7 @@ public sealed class StateIntegrityTests
                     InitialConfiguration = ClusterConfiguration.Of(1, 2, 3),
                     Transport = network.Connect(new(id)),
                     Storage = storages[id - 1],
-                    Settings = settings with { ChecksReplay = ChecksReplay },
+                    Protocol = settings with { CheckReplay = CheckReplay },
                     Scheduler = scheduler,
                 }, StateMachine);
                 nodes[id].Alarms.Subscribe(alarms => Alarms.AddRange(alarms));

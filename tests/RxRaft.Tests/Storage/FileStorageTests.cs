@@ -43,7 +43,7 @@ public sealed class FileStorageTests : IDisposable
                 InitialConfiguration = ClusterConfiguration.Of(9),
                 Transport = new InMemoryNetwork(ClusterConfiguration.Of(9)).Connect(new NodeId(9)),
                 Storage = storage,
-                Settings = ProtocolSettings.Paper,
+                Protocol = ProtocolOptions.Paper,
             })).Message,
             StringComparison.Ordinal);
 

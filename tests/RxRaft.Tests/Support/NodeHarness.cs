@@ -14,7 +14,7 @@ internal sealed class NodeHarness : TestStorage, ITransport
 
     private readonly ClusterConfiguration configuration;
 
-    private readonly ProtocolSettings settings;
+    private readonly ProtocolOptions settings;
 
     private readonly TimeSpan startDuration;
 
@@ -22,7 +22,7 @@ internal sealed class NodeHarness : TestStorage, ITransport
     /// <param name="configuration">The members of the cluster.</param>
     /// <param name="settings">By default <see cref="SeededSettings"/>.</param>
     /// <param name="startDuration">How much virtual time passes while the node starts.</param>
-    public NodeHarness(ClusterConfiguration configuration, ProtocolSettings? settings = null, TimeSpan startDuration = default)
+    public NodeHarness(ClusterConfiguration configuration, ProtocolOptions? settings = null, TimeSpan startDuration = default)
     {
         (this.configuration, this.startDuration) = (configuration, startDuration);
         this.settings = settings ?? SeededSettings;
@@ -32,14 +32,14 @@ internal sealed class NodeHarness : TestStorage, ITransport
             InitialConfiguration = configuration,
             Transport = this,
             Storage = this,
-            Settings = this.settings,
+            Protocol = this.settings,
             Scheduler = Scheduler,
             Simulation = new() { StartId = Self.Value },
         });
     }
 
     /// <summary>Default settings with a fixed seed, so that the timeouts are the same in every run.</summary>
-    public static readonly ProtocolSettings SeededSettings = ProtocolSettings.Paper with { Seed = 7 };
+    public static readonly ProtocolOptions SeededSettings = ProtocolOptions.Paper with { Seed = 7 };
 
     public TestScheduler Scheduler { get; } = new();
 

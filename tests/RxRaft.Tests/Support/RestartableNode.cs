@@ -22,9 +22,9 @@ internal sealed class RestartableNode(bool checksDeterminism = false)
             InitialConfiguration = cluster,
             Transport = new InMemoryNetwork(cluster).Connect(new(1)),
             Storage = storage,
-            Settings = NodeHarness.SeededSettings,
+            Protocol = NodeHarness.SeededSettings,
             Scheduler = scheduler,
-            ChecksDeterminism = checksDeterminism,
+            CheckDeterminism = checksDeterminism,
         }, stateMachine);
         node = started;
         Run();

@@ -11,7 +11,7 @@ internal sealed class SingleNode
 
     public SingleNode(SnapshotPolicy? snapshots = null) => State = Raft.Boot(
         new(1), ClusterConfiguration.Of(1),
-        ProtocolSettings.Paper with { Seed = 1, Snapshots = snapshots ?? SnapshotPolicy.Default }, PersistentState.Empty, 1).State;
+        ProtocolOptions.Paper with { Seed = 1, Snapshots = snapshots ?? SnapshotPolicy.Default }, PersistentState.Empty, 1).State;
 
     public NodeState State { get; private set; }
 

@@ -13,7 +13,7 @@ internal sealed class SteadyCommands(ITransport transport, IStorage storage) : I
         InitialConfiguration = ClusterConfiguration.Of(1),
         Transport = transport,
         Storage = storage,
-        Settings = ProtocolSettings.Paper,
+        Protocol = ProtocolOptions.Paper,
         RequestTimeout = null,
     }, ListStateMachine.Instance);
 

@@ -7,7 +7,7 @@ namespace RxRaft.Tests;
 /// <summary>Runs a storage engine without threads on simulated files, and counts its changes.</summary>
 internal sealed class StorageEngineDriver
 {
-    public static readonly ClusterId Cluster = new("orders");
+    public static readonly ClusterName Cluster = new("orders");
     public static readonly NodeId Self = new(1);
 
     public StorageEngineDriver(SimulatedFileSystem files, FileStorageOptions? options = null) => Engine = StorageEngine.Open(

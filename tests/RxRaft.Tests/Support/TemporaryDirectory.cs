@@ -5,7 +5,7 @@ namespace RxRaft.Tests;
 /// <summary>The path of a storage directory that does not exist yet. Deleted when the test ends.</summary>
 internal sealed class TemporaryDirectory : IDisposable
 {
-    public static readonly ClusterId Cluster = new("orders");
+    public static readonly ClusterName Cluster = new("orders");
     public static readonly NodeId Self = new(1);
 
     /// <summary>Options with the smallest segments, so that tests use many of them.</summary>

@@ -9,7 +9,7 @@ internal abstract class TestStorage : IStorage
     private readonly InMemoryStorage snapshots = new();
 
     /// <summary>Creates the storage that <see cref="FoundedCluster.CreateStorage"/> describes.</summary>
-    public static InMemoryStorage CreateFounded(NodeId node, ClusterConfiguration members, ProtocolSettings settings)
+    public static InMemoryStorage CreateFounded(NodeId node, ClusterConfiguration members, ProtocolOptions settings)
     {
         var founded = FoundedCluster.CreateStorage(node, members, settings);
         var write = new Effect.Persist(Term.Zero, None, founded.Log.Snapshot, LogPosition.Zero, LogIndex.Zero, [], LogPosition.Zero);

@@ -18,11 +18,11 @@ internal sealed class ThreeNodeCluster
     private readonly System.Collections.Generic.HashSet<NodeId> nodesWithHungStorage = [];
     private readonly Subject<NodeId> refusals = new();
     private readonly ClusterConfiguration initialConfiguration = ClusterConfiguration.Of(1, 2, 3);
-    private readonly ProtocolSettings settings;
+    private readonly ProtocolOptions settings;
     private readonly TimeSpan? requestTimeout;
 
     /// <summary>Starts the nodes, but waits for no leader.</summary>
-    public ThreeNodeCluster(Func<ProtocolSettings, ProtocolSettings>? configure = null, TimeSpan? requestTimeout = null)
+    public ThreeNodeCluster(Func<ProtocolOptions, ProtocolOptions>? configure = null, TimeSpan? requestTimeout = null)
     {
         this.requestTimeout = requestTimeout;
         settings = (configure ?? (unchanged => unchanged))(NodeHarness.SeededSettings);
@@ -32,7 +32,7 @@ internal sealed class ThreeNodeCluster
 
     /// <summary>Starts a cluster, and waits until all nodes have a leader.</summary>
     public static ThreeNodeCluster StartWithLeader(
-        Func<ProtocolSettings, ProtocolSettings>? configure = null, TimeSpan? requestTimeout = null)
+        Func<ProtocolOptions, ProtocolOptions>? configure = null, TimeSpan? requestTimeout = null)
     {
         var cluster = new ThreeNodeCluster(configure, requestTimeout);
         cluster.RunUntil(() => cluster.nodes.Values.ForAll(node => node.State.LeaderId.IsSome), "all nodes have a leader");
@@ -67,7 +67,7 @@ internal sealed class ThreeNodeCluster
 
     /// <summary>Starts or restarts a node on its storage.</summary>
     public RaftNode<Arr<string>, string, int> Start(
-        NodeId id, ListStateMachine? stateMachine = null, Func<ProtocolSettings, ProtocolSettings>? configure = null) =>
+        NodeId id, ListStateMachine? stateMachine = null, Func<ProtocolOptions, ProtocolOptions>? configure = null) =>
         nodes[id] = RaftNode.Start(new()
         {
             Id = id,
@@ -75,7 +75,7 @@ internal sealed class ThreeNodeCluster
             RequestTimeout = requestTimeout,
             Transport = Connect(id),
             Storage = new HangingStorage(GetStorage(id), () => nodesWithHungStorage.Contains(id)),
-            Settings = (configure ?? (unchanged => unchanged))(settings),
+            Protocol = (configure ?? (unchanged => unchanged))(settings),
             Scheduler = Scheduler,
         }, stateMachine ?? ListStateMachine.Instance);
 
@@ -86,7 +86,7 @@ internal sealed class ThreeNodeCluster
             Id = new NodeId(id),
             Transport = Connect(new NodeId(id)),
             Storage = GetStorage(new NodeId(id)),
-            Settings = settings,
+            Protocol = settings,
             Scheduler = Scheduler,
         }, ListStateMachine.Instance);
 

@@ -91,7 +91,7 @@ internal sealed class Replicas : IAsyncDisposable
     {
         foreach (var id in apps.Keys)
             await WaitUntil(async () => await RunAt(id, "status", "--json") is { Code: ExitCode.Success } run
-                && run.ReadJson<RaftStatus>().Members.Count(member => member.IsVoter) == voters);
+                && run.ReadJson<ClusterStatus>().Members.Count(member => member.IsVoter) == voters);
     }
 
     public async Task SetFlag(ulong id, string name) =>

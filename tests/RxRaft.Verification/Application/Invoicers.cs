@@ -1,6 +1,7 @@
 using System.Linq;
 using System.Threading;
 using System.Threading.Tasks;
+using Microsoft.Extensions.DependencyInjection;
 using RxRaft.DistributedLock;
 
 namespace RxRaft.Verification.Application;

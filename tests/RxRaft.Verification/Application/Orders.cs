@@ -153,7 +153,7 @@ internal sealed class Orders
         var (key, start, dataLosses) = ($"{command.Order}", shop.Swarm.Now, shop.DataLossCount);
         var attempt = client.ProposeAsync(command, key);
         await Task.WhenAny(attempt);
-        if (shop.Swarm.Now - start > ProtocolSettings.Default.IdempotencyKeyLifetime / 2) return await attempt;
+        if (shop.Swarm.Now - start > ProtocolOptions.Default.IdempotencyKeyLifetime / 2) return await attempt;
 
         var count = await client.ProposeAsync(command, key);
         if (attempt.IsCompletedSuccessfully && dataLosses == shop.DataLossCount)

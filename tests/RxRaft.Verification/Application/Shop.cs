@@ -212,17 +212,17 @@ internal sealed class Shop
     private void ConfigureNode(RaftOptions options)
     {
         if (snapshotEntries is { } entries)
-            options.Settings = options.Settings with { Snapshots = new() { Entries = entries, TrailingEntries = entries / 15 } };
+            options.Protocol = options.Protocol with { Snapshots = new() { Entries = entries, TrailingEntries = entries / 15 } };
         if (!HasSmallLimits) return;
 
         (options.OutboxConcurrency, options.OutboxReceiverConcurrency) = (12, 3);
-        options.Settings = options.Settings with
+        options.Protocol = options.Protocol with
         {
             Limits = new() { SnapshotChunkBytes = 300, MaxFeedCommands = 100 },
-            Snapshots = options.Settings.Snapshots with { MaxLogBytes = 100_000, TrailingEntries = 5 },
+            Snapshots = options.Protocol.Snapshots with { MaxLogBytes = 100_000, TrailingEntries = 5 },
             SessionLifetime = TimeSpan.FromSeconds(20),
             StateCheckInterval = TimeSpan.FromSeconds(40),
-            ChecksReplay = false,       // the fragile node may compute a wrong state in these seeds
+            CheckReplay = false,       // the fragile node may compute a wrong state in these seeds
         };
     }
 

@@ -56,7 +56,7 @@ internal sealed class Subscriptions(Shop shop, Acknowledgements counts, Func<Swa
         var file = $"{job.Process}.csv";
         var ticks = Observable.Interval(TimeSpan.FromSeconds(2), job.Get<IScheduler>());
         return job.Get<IBookClient>()
-            .ProposeStream(file, applied => ticks.Select(BookCommand (tick) => new BookCommand.Import(file, applied + tick)))
+            .ProposeResumable(file, applied => ticks.Select(BookCommand (tick) => new BookCommand.Import(file, applied + tick)))
             .ForEachAsync(_ => job.ServedAt = shop.Swarm.Now, end);
     }
 
@@ -66,7 +66,7 @@ internal sealed class Subscriptions(Shop shop, Acknowledgements counts, Func<Swa
     private Task FollowAsync(Job job, CancellationToken end)
     {
         var count = 0L;
-        return shop.Random.NextBool(0.5) ? job.Get<IBookClient>().Changes().ForEachAsync(OnChange, end) : ReadSlowlyAsync();
+        return shop.Random.NextBool(0.5) ? job.Get<IBookClient>().ObserveChanges().ForEachAsync(OnChange, end) : ReadSlowlyAsync();
 
         // Like a projection that commits now and then, while further items arrive.
         async Task ReadSlowlyAsync()

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.DependencyInjection;
-using RxRaft.Hosting;
 
 namespace RxRaft.Verification.Application;
 

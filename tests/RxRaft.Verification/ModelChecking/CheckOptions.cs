@@ -24,7 +24,7 @@ internal sealed record CheckOptions
     /// Protocol settings of every node. Of the durations, only their order matters: whether one can expire before another.
     /// Leases are never held.
     /// </summary>
-    public ProtocolSettings Settings { get; init; } = ProtocolSettings.Paper;
+    public ProtocolOptions Settings { get; init; } = ProtocolOptions.Paper;
 
     /// <summary>Bounds of the state space.</summary>
     public Bounds Bounds { get; init; } = new();

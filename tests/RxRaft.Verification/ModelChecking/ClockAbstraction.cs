@@ -11,7 +11,7 @@ namespace RxRaft.Verification.ModelChecking;
 /// clocks do. It hides only what depends on real time: the lease (§6.4.1), which needs <c>IsConfirmed</c> and the times of
 /// heartbeat rounds, is never held.
 /// </remarks>
-internal sealed class ClockAbstraction(ProtocolSettings settings, bool hasTransfers, bool hasEarlyElections)
+internal sealed class ClockAbstraction(ProtocolOptions settings, bool hasTransfers, bool hasEarlyElections)
 {
     /// <summary>The time on every normalized clock. It is long after the start, so that no node counts as just started.</summary>
     public static readonly MonotonicTime ReferenceTime = new(TimeSpan.FromDays(1000));

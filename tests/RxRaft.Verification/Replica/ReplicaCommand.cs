@@ -25,7 +25,7 @@ internal static class ReplicaCommand
     private static async Task RunAsync(string directory)
     {
         var (id, cluster) = (new NodeId(1), ClusterConfiguration.Of(1));
-        using var storage = FileStorage.Open(directory, new ClusterId("jobs"), id);
+        using var storage = FileStorage.Open(directory, new ClusterName("jobs"), id);
         await using var node = RaftNode.Start(
             new()
             {
@@ -33,7 +33,7 @@ internal static class ReplicaCommand
                 InitialConfiguration = cluster,
                 Transport = new InMemoryNetwork(cluster).Connect(id),
                 Storage = storage,
-                Settings = ProtocolSettings.Paper,
+                Protocol = ProtocolOptions.Paper,
             },
             new JobList());
 

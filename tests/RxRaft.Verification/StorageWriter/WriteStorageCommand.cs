@@ -34,7 +34,7 @@ internal static class WriteStorageCommand
         try
         {
             using var storage = FileStorage.Open(
-                directory, new ClusterId("orders"), new NodeId(1), new FileStorageOptions { SegmentBytes = 64 << 10 });
+                directory, new ClusterName("orders"), new NodeId(1), new FileStorageOptions { SegmentBytes = 64 << 10 });
             var state = storage.Recover();
             CheckContent(storage, state);
             Console.WriteLine($"found {state.Log.LastIndex.Value} {state.CurrentTerm.Value}.");

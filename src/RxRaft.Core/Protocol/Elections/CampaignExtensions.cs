@@ -16,7 +16,7 @@ internal static class CampaignExtensions
     /// Returns when to repeat the request to voters that have not answered. If all have, this is the election deadline.
     /// </summary>
     public static MonotonicTime GetRetryDeadline(this NodeState state, Seq<NodeId> unanswered) =>
-        unanswered.IsEmpty ? state.ElectionDeadline : state.Now + state.Settings.HeartbeatInterval;
+        unanswered.IsEmpty ? state.ElectionDeadline : state.Now + state.Options.HeartbeatInterval;
 
     /// <summary>Returns the voters that granted their vote: this node first, then the others ordered by id.</summary>
     public static Seq<NodeId> GetSupporters(this NodeState state, Map<Ascending<NodeId>, NodeId, bool> votes) =>

@@ -56,7 +56,7 @@ internal static class EarlyElection
 
     /// <summary>Records an early vote, for this node or another.</summary>
     public static NodeState RecordVote(NodeState state) =>
-        state with { Failover = state.Failover with { LostLeader = None, NextEarlyVote = state.Now + state.Settings.MaxElectionTimeout } };
+        state with { Failover = state.Failover with { LostLeader = None, NextEarlyVote = state.Now + state.Options.MaxElectionTimeout } };
 
     /// <summary>Whether this node is preferred to an early pre-candidate with an equal log.</summary>
     public static bool WinsTie(NodeState state, NodeId candidate, PreVote request) =>

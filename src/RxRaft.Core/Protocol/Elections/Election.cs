@@ -45,7 +45,7 @@ internal static class Election
     /// <remarks>
     /// An addition to §3.4, for fencing tokens: a node that knows no leader since its start cannot tell whether all voters have lost later
     /// terms. So it skips to the Unix time in milliseconds by the majority's clock, which grows faster than terms do. It skips at least to
-    /// <see cref="ProtocolSettings.MinTerm"/>, plus the milliseconds since its start. Transfers and early elections
+    /// <see cref="ProtocolOptions.MinTerm"/>, plus the milliseconds since its start. Transfers and early elections
     /// rely on consecutive terms, but they need a known leader.
     /// </remarks>
     public static Term GetElectionTerm(NodeState state)
@@ -53,16 +53,16 @@ internal static class Election
         var next = state.CurrentTerm.Next;
         if (!SkipsToDate(state)) return next;
 
-        var atStart = state.Settings.MinTerm.GetValueOrDefault();
+        var atStart = state.Options.MinTerm.GetValueOrDefault();
         var now = Math.Max(atStart + (ulong)state.Now.SinceStart.TotalMilliseconds, WallClocks.GetUnixTime(state));
 
         // Rounded, so that two candidates usually have the same term. Otherwise the loser would depose the winner.
-        var rounded = now - now % (ulong)Math.Ceiling(state.Settings.MinElectionTimeout.TotalMilliseconds);
+        var rounded = now - now % (ulong)Math.Ceiling(state.Options.MinElectionTimeout.TotalMilliseconds);
         return new(Math.Max(next.Value, Math.Max(atStart, rounded)));
     }
 
     /// <summary>Whether the term of the node's next election comes from the date.</summary>
-    public static bool SkipsToDate(NodeState state) => state.Settings.MinTerm > 0 && state.LastLeaderTerm == Term.Zero;
+    public static bool SkipsToDate(NodeState state) => state.Options.MinTerm > 0 && state.LastLeaderTerm == Term.Zero;
 
     /// <summary>Counts the candidate's own vote as soon as it is durable.</summary>
     /// <remarks>
@@ -165,7 +165,7 @@ internal static class Election
             CurrentTerm = GetElectionTerm(state),
             VotedFor = state.Self,
             Clock = WallClocks.OnCampaign(state),
-            Role = new Candidate([], campaignStart, state.Now + state.Settings.HeartbeatInterval, transferRound)
+            Role = new Candidate([], campaignStart, state.Now + state.Options.HeartbeatInterval, transferRound)
             {
                 IsEarly = isEarly,
                 WriteTime = writeTime,

@@ -57,7 +57,7 @@ internal static class LeaderLifecycle
     /// </remarks>
     public static Transition OnHeartbeatDue(NodeState state, Role.Leader leader)
     {
-        var settings = state.Settings;
+        var settings = state.Options;
         var delay = state.Now - leader.HeartbeatDeadline;
         var hasProgressed = state.DurableIndex > leader.StorageProgress.DurableIndex
                             || state.DurableIndex >= state.Log.LastIndex;

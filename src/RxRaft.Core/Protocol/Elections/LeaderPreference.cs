@@ -2,14 +2,14 @@ using static RxRaft.Protocol.Role;
 
 namespace RxRaft.Protocol;
 
-/// <summary>Transfers leadership to a voter with a higher <see cref="ProtocolSettings.LeaderPriority"/>.</summary>
+/// <summary>Transfers leadership to a voter with a higher <see cref="ProtocolOptions.LeaderPriority"/>.</summary>
 /// <remarks>
 /// §3.10: some servers are more suitable to lead than others. Elections ignore priorities, so these cannot
 /// delay a failover, and safety depends on none of this. Priorities only rise from one such transfer to the next, so there is no cycle.
 /// </remarks>
 internal static class LeaderPreference
 {
-    /// <summary>The longest wait for a voter, as a multiple of <see cref="ProtocolSettings.PreferredLeaderDelay"/>.</summary>
+    /// <summary>The longest wait for a voter, as a multiple of <see cref="ProtocolOptions.PreferredLeaderDelay"/>.</summary>
     public const int MaxDelayFactor = 1 << MaxFailures;
 
     private const int MaxFailures = 6;
@@ -27,7 +27,7 @@ internal static class LeaderPreference
         if (SelectTarget(state, leader).Case is not NodeId target) return RaiseAlarmIfDue(state);
 
         return (state with { Preference = state.Preference with { Target = target } })
-            .WithReason(new Reason.PreferredLeaderFound(state.Self, state.Settings.LeaderPriority, target, GetPriority(state, target)))
+            .WithReason(new Reason.PreferredLeaderFound(state.Self, state.Options.LeaderPriority, target, GetPriority(state, target)))
             .Then(LeadershipTransfer.StartAutomaticTransfer, target);
     }
 
@@ -42,7 +42,7 @@ internal static class LeaderPreference
         var failures = preference.Failures;
         if (preference.Target.Case is NodeId target && target != leader) failures = AddFailure(failures, target);
         if (preference.LastLeader.Case is NodeId previous && GetPriority(state, previous) > GetPriority(state, leader))
-            failures = state.Now - preference.LeaderSince < MaxDelayFactor * state.Settings.PreferredLeaderDelay
+            failures = state.Now - preference.LeaderSince < MaxDelayFactor * state.Options.PreferredLeaderDelay
                 ? AddFailure(failures, previous)
                 : failures.Remove(previous);
 
@@ -62,19 +62,19 @@ internal static class LeaderPreference
 
     /// <summary>Returns the priority that a node, which may be this one, has last announced.</summary>
     public static int GetPriority(NodeState state, NodeId node) =>
-        state.FindInfo(node).Match(info => info.LeaderPriority, () => ProtocolSettings.Default.LeaderPriority);
+        state.FindInfo(node).Match(info => info.LeaderPriority, () => ProtocolOptions.Default.LeaderPriority);
 
     /// <remarks>Usually all priorities are equal. Then this saves the search for a target with each heartbeat.</remarks>
     private static bool HasPreferredFollower(NodeState state, Leader leader)
     {
         foreach (var (node, _) in leader.Followers)
-            if (GetPriority(state, node) > state.Settings.LeaderPriority) return true;
+            if (GetPriority(state, node) > state.Options.LeaderPriority) return true;
         return false;
     }
 
     private static Option<NodeId> SelectTarget(NodeState state, Leader leader)
     {
-        var priority = state.Settings.LeaderPriority;
+        var priority = state.Options.LeaderPriority;
         return leader.Health
             .Filter((node, _) => GetPriority(state, node) > priority && CanTakeOver(state, leader, node))
             .Filter((node, _) => priority == 0 || HasProvedItself(state, leader, node))
@@ -92,7 +92,7 @@ internal static class LeaderPreference
 
     private static bool HasProvedItself(NodeState state, Leader leader, NodeId node)
     {
-        var delay = state.Settings.PreferredLeaderDelay * (1 << CountFailures(state, node));
+        var delay = state.Options.PreferredLeaderDelay * (1 << CountFailures(state, node));
         return !LeaderFitness.WouldHandBack(state, leader, node) && state.Now - leader.Health[node].HealthySince >= delay;
     }
 
@@ -106,7 +106,7 @@ internal static class LeaderPreference
     /// <summary>A node with priority 0 normally leads for a few heartbeats. After an election timeout, an operator should know.</summary>
     private static Transition RaiseAlarmIfDue(NodeState state)
     {
-        var isDue = state.Settings.LeaderPriority == 0 && state.Now - state.Preference.LeaderSince > state.WriteRoundTimeout;
+        var isDue = state.Options.LeaderPriority == 0 && state.Now - state.Preference.LeaderSince > state.WriteRoundTimeout;
         if (!isDue) return state.ToTransition();
 
         var remedy = state.Preference.IsChosen

@@ -32,8 +32,8 @@ internal static class LeaseHandover
     public static NodeState RecordOwnLease(NodeState state, Leader leader)
     {
         var failover = state.Failover;
-        var end = leader.LastQuorumContact + state.Settings.MinElectionTimeout;
-        return state with { Failover = failover with { EarlierLeases = failover.EarlierLeases.Add(end, state.Settings.LeaseReads) } };
+        var end = leader.LastQuorumContact + state.Options.MinElectionTimeout;
+        return state with { Failover = failover with { EarlierLeases = failover.EarlierLeases.Add(end, state.Options.UseLeaseReads) } };
     }
 
     /// <summary>Returns the report for a vote in an early election.</summary>
@@ -50,7 +50,7 @@ internal static class LeaseHandover
     {
         // Members that this node adds withhold their votes only for its own timeout. If a lease from longer timeouts outlasts
         // that, they could elect a leader that knows nothing of it. So no membership change may be committed until then.
-        var outlastsTimeout = report.All > state.Settings.MinElectionTimeout;
+        var outlastsTimeout = report.All > state.Options.MinElectionTimeout;
         return Await(state, state.Failover.AwaitedLeases
             .Add(state.Now + report.All, servesReads: outlastsTimeout)
             .Add(state.Now + report.WithReads, servesReads: true));
@@ -60,7 +60,7 @@ internal static class LeaseHandover
     public static Transition OnElected(NodeState state)
     {
         var awaited = state.Failover.AwaitedLeases.RemoveExpired(state.Now);
-        var elected = RecordLeader(Await(state, awaited), state.Settings.LeaseReads);
+        var elected = RecordLeader(Await(state, awaited), state.Options.UseLeaseReads);
         var (leaseDelay, commitDelay) = awaited.ToReport(state.Now);
         return elected.Failover.DelaysLease
             ? elected.WithReason(new Reason.OldLeaseAwaited(leaseDelay, commitDelay))

@@ -58,7 +58,7 @@ internal static class Availability
         var startId = state.FindInfo(node).Case is NodeInfo info ? info.StartId : 0;
         var hasSlowerDisk = contact > progress.LastAnsweredRound && !state.Storage.IsSlow;          // it has sent only a receipt
         var couldHaveLed = FindProblem(state, leader, node, health) is null && startId == health.StartId && !hasSlowerDisk
-            && state.Now - health.LastAnswer < state.Settings.MinElectionTimeout;
+            && state.Now - health.LastAnswer < state.Options.MinElectionTimeout;
         return couldHaveLed ? health : health with { StartId = startId, HealthySince = state.Now };
     }
 
@@ -79,7 +79,7 @@ internal static class Availability
     {
         var progress = leader.Followers[node];
         if (progress is FollowerProgress.Excluded) return VoterProblem.Rejected;
-        if (state.Now - health.LastAnswer > state.Settings.MaxElectionTimeout)
+        if (state.Now - health.LastAnswer > state.Options.MaxElectionTimeout)
             return Identification.WasRejectedRecently(state, node) ? VoterProblem.Rejected : VoterProblem.Silent;
 
         return progress.Applied.Load == StateMachineLoad.Blocked ? VoterProblem.Stalled

@@ -14,6 +14,6 @@ internal static class ReplayDigests
             : state.ToTransition();
 
     /// <summary>Whether the state machine has not got the entry of the digest yet. A snapshot could keep a wrong state for ever.</summary>
-    public static bool IsCheckAhead(NodeState state) =>
+    public static bool IsCheckPending(NodeState state) =>
         state.Identity.Stored.ReplayDigest is { LastApplied: var last } && state.CommitIndex < last.Index && state.Log.Contains(last);
 }

@@ -47,7 +47,7 @@ internal static class SlowStorage
             ? leader.Receipts.Find(follower)
                 .Match(receipt => receipt.Round == leader.GetContactRound(follower) ? receipt.WriteTime : TimeSpan.Zero, TimeSpan.Zero)
             : TimeSpan.Zero;
-        return Durations.Max(state.WriteRoundTimeout, state.Settings.MaxElectionTimeout + StorageStatus.GetAllowance(writeTime));
+        return Durations.Max(state.WriteRoundTimeout, state.Options.MaxElectionTimeout + StorageStatus.GetAllowance(writeTime));
     }
 
     /// <summary>The same for the slowest of all followers.</summary>
@@ -68,7 +68,7 @@ internal static class SlowStorage
         IsShort(state, state.Storage.WriteTime)
         && FindRecentWriteTime(state, leader, follower).Exists(usual => usual >= GetStallTime(state));
 
-    private static TimeSpan GetStallTime(NodeState state) => Durations.Max(MinStall, state.Settings.MaxElectionTimeout);
+    private static TimeSpan GetStallTime(NodeState state) => Durations.Max(MinStall, state.Options.MaxElectionTimeout);
 
     private static bool IsShort(NodeState state, TimeSpan writeTime) => 4 * writeTime <= GetStallTime(state);
 

@@ -31,7 +31,7 @@ internal static class SpaceShortage
     /// <summary>Whether no snapshot can shorten the log, and it has reached a multiple of its limit.</summary>
     public static bool IsLogFull(NodeState state, double multiple = 1) =>
         (state.HasAlarm(AlarmKind.SnapshotFailed) || state.HasAlarm(AlarmKind.ApplyStopped) || SnapshotRepair.AwaitsLeader(state))
-        && state.Log.Size - state.Log.GetSizeUpTo(state.Log.Base.Index) >= multiple * state.Settings.Snapshots.LogLimit;
+        && state.Log.Size - state.Log.GetSizeUpTo(state.Log.Base.Index) >= multiple * state.Options.Snapshots.LogLimit;
 
     /// <summary>Returns why a leader rejects commands: because of its own shortage, or one of a follower that its quorum needs.</summary>
     /// <remarks>A leader with a full log first tries to transfer its leadership, so it has a little more room.</remarks>
@@ -107,10 +107,10 @@ internal static class SpaceShortage
                 && KeepsUp(state, leader.Followers[voter])));
 
     private static bool IsSilent(NodeState state, Leader leader, NodeId follower) =>
-        leader.Health.Find(follower).Exists(health => state.Now - health.LastAnswer > state.Settings.MaxElectionTimeout);
+        leader.Health.Find(follower).Exists(health => state.Now - health.LastAnswer > state.Options.MaxElectionTimeout);
 
     // Under load, a follower that is down stops counting before it is silent for long: when its appends in flight reach their limit.
     private static bool KeepsUp(NodeState state, FollowerProgress follower) =>
         follower.MatchIndex >= state.CommitIndex
-        || (follower is FollowerProgress.Replicate replicate && Replication.HasInflightCapacity(state.Settings.Limits, replicate));
+        || (follower is FollowerProgress.Replicate replicate && Replication.HasInflightCapacity(state.Options.Limits, replicate));
 }

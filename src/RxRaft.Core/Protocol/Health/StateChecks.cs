@@ -15,7 +15,7 @@ internal static class StateChecks
     /// <remarks>Also in an idle cluster, because a restart from a snapshot can change a state without any command.</remarks>
     public static Transition StartCheckIfDue(NodeState state)
     {
-        var interval = state.Settings.StateCheckInterval;
+        var interval = state.Options.StateCheckInterval;
         if (!state.StateCheck.Different.IsEmpty) interval = Durations.Min(interval, MaxIntervalAfterDifference);
         var isDue = interval > TimeSpan.Zero && state.Now - state.StateCheck.LastCheckTime >= interval;
         return isDue ? StartCheck(state) : state.ToTransition();

@@ -38,7 +38,7 @@ internal static class WallClocks
     {
         var judged = SelectClusterClock(state);
         var disagreement = DescribeDisagreement(judged);
-        var interval = LacksReadings(judged) || state.IsQuorumAlone ? state.Settings.HeartbeatInterval
+        var interval = LacksReadings(judged) || state.IsQuorumAlone ? state.Options.HeartbeatInterval
             : disagreement.IsSome ? DisagreementInterval
             : ComparisonInterval;
 
@@ -64,7 +64,7 @@ internal static class WallClocks
 
     /// <summary>Begins the wait of a leader that does not know the date yet. It is bounded: clocks must not stop a cluster.</summary>
     public static ClockState OnElected(NodeState state) =>
-        LacksReadings(state) ? state.Clock with { WaitEnd = state.Now + state.Settings.MaxElectionTimeout } : state.Clock;
+        LacksReadings(state) ? state.Clock with { WaitEnd = state.Now + state.Options.MaxElectionTimeout } : state.Clock;
 
     /// <summary>Begins the wait of a node that needs the date for its term. It waits only once, at most until its next pre-vote.</summary>
     public static ClockState OnFirstPreVoteWon(NodeState state) => LacksReadings(state) && state.Clock.WaitEnd == MonotonicTime.Zero
@@ -108,7 +108,7 @@ internal static class WallClocks
     /// <summary>Records a reading, unless it took so long that almost any clock would agree with it.</summary>
     public static Transition OnReadClockReply(NodeState state, NodeId from, RaftMessage.ReadClockReply reply)
     {
-        var isTimely = reply.SentAt <= state.Now && state.Now - reply.SentAt <= state.Settings.MaxElectionTimeout;
+        var isTimely = reply.SentAt <= state.Now && state.Now - reply.SentAt <= state.Options.MaxElectionTimeout;
         if (!isTimely || !IsOfSameCluster(state, reply) || state.Clock.WallClockStart.IsNone)
             return state.WithReason(new Reason.MessageIgnored(from, reply, IgnoreCause.UnexpectedReply));
 

@@ -25,7 +25,7 @@ internal static class AgreedTimeouts
     /// <summary>Uses other timeouts from now on. Promises and leases from before keep their limits.</summary>
     public static Transition Use(NodeState state, Timeouts timeouts)
     {
-        var (identity, old) = (state.Identity, state.Settings);
+        var (identity, old) = (state.Identity, state.Options);
         if (timeouts == identity.Info.Timeouts) return state.ToTransition();
 
         var lease = timeouts.ApplyTo(old).LeaseDuration;
@@ -57,7 +57,7 @@ internal static class AgreedTimeouts
     /// <summary>Shortens the stored promise when no lease can rely on the longer one any more.</summary>
     public static NodeState ExpirePromise(NodeState state, IdentityState identity) =>
         state.Now >= identity.PromiseDeadline
-            ? state.WithStored(identity.Stored with { PromisedTimeout = state.Settings.MinElectionTimeout })
+            ? state.WithStored(identity.Stored with { PromisedTimeout = state.Options.MinElectionTimeout })
             : state;
 
     private static Timeouts GetAgreed(NodeState state)
@@ -76,7 +76,7 @@ internal static class AgreedTimeouts
     {
         var stored = state.Identity.Stored;
         var promised = stored.PromisedTimeout > timeouts.MinElectionTimeout ? stored.PromisedTimeout : timeouts.MinElectionTimeout;
-        return (state with { Settings = timeouts.ApplyTo(state.Settings) })
+        return (state with { Options = timeouts.ApplyTo(state.Options) })
             .WithStored(stored with { Info = stored.Info with { Timeouts = timeouts }, PromisedTimeout = promised });
     }
 

@@ -21,7 +21,7 @@ internal static class Bootstrap
             return state.Reject(request, RejectionCause.CannotBootstrap, $"{state.Self} was started to join an existing cluster");
         if (discovery.Bootstrap.IsSome) return state.Reject(request, RejectionCause.ChangeInProgress, "a bootstrap is already in progress");
 
-        var deadline = MonotonicTime.Max(state.Now + MinWait, state.Now + state.Settings.MaxElectionTimeout);
+        var deadline = MonotonicTime.Max(state.Now + MinWait, state.Now + state.Options.MaxElectionTimeout);
         return state.WithDiscovery(discovery with { Bootstrap = (request, deadline) }).ToTransition();
     }
 

@@ -53,7 +53,7 @@ internal static class Discovery
     private static Transition ContinueSearch(NodeState state)
     {
         var discovery = state.Identity.Discovery;
-        var recent = discovery.Nodes.Filter(node => state.Now - node.At <= state.Settings.MaxElectionTimeout);
+        var recent = discovery.Nodes.Filter(node => state.Now - node.At <= state.Options.MaxElectionTimeout);
         return Bootstrap.CreateClusterIfPossible(state.WithDiscovery(discovery with { Nodes = recent })).Then(ContactListedMembers);
     }
 
@@ -63,8 +63,8 @@ internal static class Discovery
         var listed = discovery.ListedMembers;
         if (!WantsToJoin(state)) return state.WithDiscovery(new(listed, MonotonicTime.Never)).ToTransition();
 
-        var problem = state.Now.SinceStart < state.Settings.MaxElectionTimeout ? "" : DescribeProblem(state, discovery);
-        var transition = state.WithDiscovery(discovery with { Deadline = state.Now + state.Settings.HeartbeatInterval, Problem = problem })
+        var problem = state.Now.SinceStart < state.Options.MaxElectionTimeout ? "" : DescribeProblem(state, discovery);
+        var transition = state.WithDiscovery(discovery with { Deadline = state.Now + state.Options.HeartbeatInterval, Problem = problem })
             .SendToAll(
                 toSeq(listed.MemberSet.Union(state.Configuration.MemberSet).Remove(state.Self)),
                 new Discover(state.CurrentTerm, state.IsBlank, listed, NodeSet.From(discovery.Nodes.Keys)));

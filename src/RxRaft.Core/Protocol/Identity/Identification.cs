@@ -22,14 +22,14 @@ internal static class Identification
     public static Transition OnStart(NodeState state, ulong startId, int maxLibraryLevel, IReadOnlyList<PartSupport> parts, string? address)
     {
         var stored = state.Identity.Stored;
-        var timeouts = Timeouts.From(state.Settings);
+        var timeouts = Timeouts.From(state.Options);
         var info = new NodeInfo(
             stored.Info.Cluster, stored.Info.Disk, stored.Info.StartCount + 1, startId, maxLibraryLevel, timeouts, timeouts)
         {
             Parts = parts,
-            FeatureLevelLimit = state.Settings.FeatureLevelLimit,
-            ServesLeaseReads = state.Settings.LeaseReads,
-            LeaderPriority = state.Settings.LeaderPriority,
+            FeatureLevelLimit = state.Options.FeatureLevelLimit,
+            ServesLeaseReads = state.Options.UseLeaseReads,
+            LeaderPriority = state.Options.LeaderPriority,
             Address = address,
         };
 
@@ -169,7 +169,7 @@ internal static class Identification
     /// <remarks>An active alarm keeps its text, so that rejections by several nodes do not fill the log.</remarks>
     private static Transition RaiseAlarm(NodeState state, NodeId from, SenderRejectionCause cause)
     {
-        var extended = state with { Identity = state.Identity with { AlarmEnd = state.Now + state.Settings.MaxElectionTimeout * 4 } };
+        var extended = state with { Identity = state.Identity with { AlarmEnd = state.Now + state.Options.MaxElectionTimeout * 4 } };
         return state.HasAlarm(AlarmKind.IdentityRejected)
             ? extended.ToTransition()
             : extended.RaiseAlarm(AlarmKind.IdentityRejected, $"{from} rejects {state.Self}: {ReasonText.Format(cause)}");

@@ -48,7 +48,7 @@ internal static class RestoredCluster
         state.IsServicePaused && state.Role is Role.Leader leader && Membership.IsIdle(state, leader) && HasMajorityJoined(state)
         && (!TakesTermFromDate(state) || WallClocks.HasReadQuorum(state));
 
-    private static bool TakesTermFromDate(NodeState state) => state.Settings.MinTerm > 0 && state.Clock.WallClockStart.IsSome;
+    private static bool TakesTermFromDate(NodeState state) => state.Options.MinTerm > 0 && state.Clock.WallClockStart.IsSome;
 
     /// <remarks>A term is behind by the age of its leadership and by one election anyway.</remarks>
     private static Option<Term> FindLaterTerm(NodeState state)

@@ -46,7 +46,7 @@ internal static class FeatureLevels
 
         var oldest = FindOldestMembers(state);
         var isRefused = FindLimitingMembers(state).Exists(oldest.Contains) || FindFailedTrials(state).Exists(oldest.Contains);
-        var isTried = FindMembers(state, node => node.UpgradeTrial == TrialResult.Passed).Exists(oldest.Contains);
+        var isTried = FindMembers(state, node => node.UpgradeTrial == UpgradeTrialResult.Passed).Exists(oldest.Contains);
         return isTried && !isRefused ? requested : metadata;
 
         bool IsRequested(string part) => !FindMembers(state, node => node.FindPart(part) is { IsRequested: true }).IsEmpty;
@@ -75,7 +75,7 @@ internal static class FeatureLevels
     }
 
     public static Set<Ascending<NodeId>, NodeId> FindFailedTrials(NodeState state) =>
-        FindMembers(state, node => node.UpgradeTrial == TrialResult.Failed);
+        FindMembers(state, node => node.UpgradeTrial == UpgradeTrialResult.Failed);
 
     /// <summary>Whether a node is known to lack an active state machine, or the rules of an active level.</summary>
     public static bool IsTooOld(NodeState state, NodeId node) => state.FindInfo(node).Exists(info =>

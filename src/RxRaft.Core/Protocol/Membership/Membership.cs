@@ -211,7 +211,7 @@ internal static class Membership
         leader.Followers.Find(node).Case is FollowerProgress.Replicate { MatchIndex: var matchIndex }
         && !FeatureLevels.IsTooOld(state, node)
         && matchIndex >= state.Log.ConfigurationIndex
-        && (state.CommitIndex.Value <= matchIndex.Value + (ulong)state.Settings.Limits.MaxPromotionLag || KeepsUp(leader, node));
+        && (state.CommitIndex.Value <= matchIndex.Value + (ulong)state.Options.Limits.MaxPromotionLag || KeepsUp(leader, node));
 
     /// <summary>Whether a learner has stored its latest round of committed entries within an election timeout (§4.2.1).</summary>
     /// <remarks>Under load, a learner that is further away than the quorum always lacks many entries.</remarks>

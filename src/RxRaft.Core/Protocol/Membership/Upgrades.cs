@@ -35,8 +35,8 @@ internal static class Upgrades
     {
         var timed = state with { UpgradeTrialDuration = trial.Duration };
         var recorded = trial.Problem.Case is string problem
-            ? WithResult(timed, TrialResult.Failed).RaiseAlarm(AlarmKind.UpgradeFailed, UpgradeText.DescribeFailure(problem))
-            : WithResult(timed, TrialResult.Passed).ClearAlarm(AlarmKind.UpgradeFailed);
+            ? WithResult(timed, UpgradeTrialResult.Failed).RaiseAlarm(AlarmKind.UpgradeFailed, UpgradeText.DescribeFailure(problem))
+            : WithResult(timed, UpgradeTrialResult.Passed).ClearAlarm(AlarmKind.UpgradeFailed);
         return recorded.Then(EndFinalTrial, trial.Index);
     }
 
@@ -84,7 +84,7 @@ internal static class Upgrades
     /// <remarks>The library level changes no state, so it waits for no trial. But it must not prevent a rollback after one.</remarks>
     private static bool HaveAllPassed(NodeState state, ClusterMetadata target) => FeatureLevels.GetChanges(state, target).IsEmpty
         ? FeatureLevels.FindFailedTrials(state).IsEmpty
-        : FeatureLevels.FindMembers(state, node => node.UpgradeTrial != TrialResult.Passed).IsEmpty;
+        : FeatureLevels.FindMembers(state, node => node.UpgradeTrial != UpgradeTrialResult.Passed).IsEmpty;
 
     /// <remarks>A member that is down, or cannot apply the log, may be the sign of a bad release.</remarks>
     private static bool AreAllReady(NodeState state, Leader leader, LevelCheck check)
@@ -117,7 +117,7 @@ internal static class Upgrades
 
     /// <summary>Lets commands continue. They will not wait again before the late trial has ended.</summary>
     private static NodeState AbandonTrial(NodeState state) =>
-        WithResult(Update(state, requests => requests with { FinalTrial = null }), TrialResult.None);
+        WithResult(Update(state, requests => requests with { FinalTrial = null }), UpgradeTrialResult.None);
 
     /// <remarks>An earlier trial may have to end first, and each may take twice as long as the last one.</remarks>
     private static MonotonicTime GetTrialDeadline(NodeState state) =>
@@ -141,7 +141,7 @@ internal static class Upgrades
             : ended.Answer(upgrade.Request, new RequestOutcome.Done());
     }
 
-    private static NodeState WithResult(NodeState state, TrialResult result) =>
+    private static NodeState WithResult(NodeState state, UpgradeTrialResult result) =>
         state.Identity.Info.UpgradeTrial == result ? state : state.WithInfo(state.Identity.Info with { UpgradeTrial = result });
 
     private static NodeState WithCheck(NodeState state, LevelCheck? check) =>

@@ -93,7 +93,7 @@ internal static class FollowerReplication
     /// uncommitted, and does not shrink by waiting. A node that has stopped applying accepts entries until its log is full.
     /// </remarks>
     private static bool IsOverloaded(NodeState state) =>
-        state.Backlog > state.Settings.Limits.BacklogLimit && state.LastApplied < state.CommitIndex
+        state.Backlog > state.Options.Limits.BacklogLimit && state.LastApplied < state.CommitIndex
         && !state.HasAlarm(AlarmKind.ApplyStopped);
 
     /// <summary>

@@ -35,7 +35,7 @@ internal static class LinearizableReads
     /// <param name="state">A node in the request's term, or in a later one.</param>
     /// <returns>A reply, now or when a quorum has answered.</returns>
     public static Transition OnReadIndex(NodeState state, NodeId follower, ReadIndex request) =>
-        state.Role is Leader leader && !state.IsServicePaused && CountPendingReads(leader) < state.Settings.Limits.MaxPendingReads
+        state.Role is Leader leader && !state.IsServicePaused && CountPendingReads(leader) < state.Options.Limits.MaxPendingReads
             ? AddReads(state, leader, Seq1<ReadRequest>(new ReadRequest.Remote(follower, request.Round)))
             : state.Send(follower, new ReadIndexReply(state.CurrentTerm, request.Round, None));
 
@@ -129,7 +129,7 @@ internal static class LinearizableReads
 
     private static Transition AddReads(NodeState state, Leader leader, Seq<ReadRequest> reads)
     {
-        var hasLease = state.Settings.LeaseReads && state.LeaseEnd.Exists(end => state.Now < end)
+        var hasLease = state.Options.UseLeaseReads && state.LeaseEnd.Exists(end => state.Now < end)
                        && state.CommitIndex >= leader.TermStartIndex;
         if (hasLease) return CompleteReads(state, state.CommitIndex, reads);
 
@@ -162,7 +162,7 @@ internal static class LinearizableReads
         var (random, randomness) = state.Randomness.Next();
         var round = new Round(Randomness.Combine(
             random, state.LastLeaderRound.Value, (ulong)state.Now.SinceStart.Ticks));
-        var deadline = state.Now + state.Settings.MaxElectionTimeout;
+        var deadline = state.Now + state.Options.MaxElectionTimeout;
         return (state with
         {
             Randomness = randomness,
@@ -179,7 +179,7 @@ internal static class LinearizableReads
         NodeState state, Seq<RequestId> requests, int pendingCount, Func<Seq<RequestId>, Transition> accept) =>
         AdmissionControl.AcceptWithinLimit(
             state, requests, static request => request, pendingCount,
-            (nameof(Limits.MaxPendingReads), state.Settings.Limits.MaxPendingReads), accept);
+            (nameof(Limits.MaxPendingReads), state.Options.Limits.MaxPendingReads), accept);
 
     private static int CountPendingReads(Leader leader) =>
         leader.Requests.QueuedReads.Count + leader.Requests.Reads.Sum(reads => reads.Requests.Count);

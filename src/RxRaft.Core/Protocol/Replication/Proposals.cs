@@ -20,7 +20,7 @@ internal static class Proposals
         Leader leader => AppendOrHold(state, leader, None, proposals),
         Follower { LeaderId.Case: NodeId leader } when state.Space.LeaderShortage is not Shortage.None and var shortage =>
             AnswerAll(state, None, proposals, SpaceShortage.CreateRejection(shortage, $"the leader {leader} or its quorum")),
-        Follower { LeaderId.Case: NodeId leader } when state.Settings.ForwardProposals =>
+        Follower { LeaderId.Case: NodeId leader } when state.Options.ForwardProposals =>
             ForwardOrAnswer(state, leader, Proposal.Unpack(proposals)),
         Follower or PreCandidate or Candidate =>
             AnswerAll(state, None, proposals, new RequestOutcome.NotLeader(state.LeaderId)),
@@ -114,7 +114,7 @@ internal static class Proposals
     /// <summary>Whether all proposals certainly fit, so that packed commands need not be checked one by one.</summary>
     private static bool AreWithinLimits(NodeState state, Seq<Proposal> proposals)
     {
-        var limits = state.Settings.Limits;
+        var limits = state.Options.Limits;
         var (size, count) = (state.Backlog, (long)(state.Log.LastIndex.Value - state.LastApplied.Value));
         for (var i = 0; i < proposals.Count; i++)
         {
@@ -145,7 +145,7 @@ internal static class Proposals
             ? HoldProposals(state, leader, transfer, from, Proposal.Unpack(proposals))
         : Compaction.MustEntriesWait(state)
             ? RejectAll(state, from, proposals,
-                AdmissionControl.CreateBusyOutcome(nameof(SnapshotPolicy.MaxLogBytes), state.Settings.Snapshots.LogLimit))
+                AdmissionControl.CreateBusyOutcome(nameof(SnapshotPolicy.MaxLogBytes), state.Options.Snapshots.LogLimit))
         : AppendAndReplicate(state, from, proposals);
 
     private static Transition RejectAll(NodeState state, Option<NodeId> from, Seq<Proposal> proposals, RequestOutcome outcome) =>
@@ -180,7 +180,7 @@ internal static class Proposals
         for (var i = 0; i < proposals.Count; i++)
         {
             var proposal = proposals[i];
-            if (FindExceededLimit(state.Settings.Limits, proposal, backlog, pending).Case is RequestOutcome outcome)
+            if (FindExceededLimit(state.Options.Limits, proposal, backlog, pending).Case is RequestOutcome outcome)
             {
                 if (rejected.IsEmpty) accepted = proposals.CopyFirst(i);
                 rejected = rejected.Add(CreateAnswer(state, from, proposal, outcome));
@@ -203,7 +203,7 @@ internal static class Proposals
     /// <remarks>The leader could not reject a command that is too large for a message, because it would never arrive.</remarks>
     private static Transition ForwardOrAnswer(NodeState state, NodeId leader, Seq<Proposal> proposals)
     {
-        var limits = state.Settings.Limits;
+        var limits = state.Options.Limits;
         var forwarded = proposals.Filter(CanForward).Strict();
         if (forwarded.Count == proposals.Count) return ForwardToLeader(state, leader, proposals);
 
@@ -223,7 +223,7 @@ internal static class Proposals
     private static Transition ForwardToLeader(NodeState state, NodeId leader, Seq<Proposal> proposals) =>
         AdmissionControl.AcceptWithinLimit(
             state, proposals, static proposal => proposal.Request, state.ForwardedRequests.Proposals.Count,
-            (nameof(Limits.MaxPendingProposals), state.Settings.Limits.MaxPendingProposals),
+            (nameof(Limits.MaxPendingProposals), state.Options.Limits.MaxPendingProposals),
             accepted =>
             {
                 var deadline = state.Now + state.WriteRoundTimeout;

@@ -13,7 +13,7 @@ internal static class Replication
     /// <summary>Starts a heartbeat round: sends each follower the entries it lacks, as far as the limits allow.</summary>
     public static Transition SendHeartbeats(NodeState state, Leader leader)
     {
-        var updated = leader with { HeartbeatDeadline = state.Now + state.Settings.HeartbeatInterval };
+        var updated = leader with { HeartbeatDeadline = state.Now + state.Options.HeartbeatInterval };
         return StartRound(state, updated, IsAnyFollower)
             .Then(RestoredStorage.NotifyExcludedFollowers)
             .Then(SnapshotInstallation.ResendLostChunks)
@@ -104,7 +104,7 @@ internal static class Replication
     {
         if (progress is not FollowerProgress.Replicate follower) return false;
 
-        var needsEntries = follower.NextIndex <= state.Log.LastIndex && HasInflightCapacity(state.Settings.Limits, follower);
+        var needsEntries = follower.NextIndex <= state.Log.LastIndex && HasInflightCapacity(state.Options.Limits, follower);
         var needsCommitIndex = follower.InflightAppends.IsEmpty && follower.SentCommitIndex < state.CommitIndex
                                && follower.SentCommitIndex < follower.AwaitedCommitIndex;
         return needsEntries || needsCommitIndex;
@@ -195,7 +195,7 @@ internal static class Replication
     // recorded one. Replies to it then count as replies to that earlier round.
     private static Seq<(Round, MonotonicTime)> AddRound(
         NodeState state, Seq<(Round Round, MonotonicTime StartTime)> rounds, Round round) =>
-        !rounds.IsEmpty && state.Now - rounds[rounds.Count - 1].StartTime < state.Settings.HeartbeatInterval / 50
+        !rounds.IsEmpty && state.Now - rounds[rounds.Count - 1].StartTime < state.Options.HeartbeatInterval / 50
             ? rounds
             : rounds.AddCompact((round, state.Now));
 
@@ -215,7 +215,7 @@ internal static class Replication
     private static (AppendEntries, FollowerProgress) PrepareNextAppend(
         NodeState state, Round round, FollowerProgress.Replicate follower)
     {
-        var limits = state.Settings.Limits;
+        var limits = state.Options.Limits;
         var previous = follower.NextIndex.Previous;
         if (previous == state.Log.LastIndex || !HasInflightCapacity(limits, follower))
         {

@@ -16,7 +16,7 @@ internal static class CatchUp
         if (reply.ReceivedBytes == 0 || leader.CatchUps.ContainsKey(follower)) return leader;
 
         var started = new CatchUpProgress(
-            reply.ReceivedBytes, LogIndex.Zero, state.Settings.Snapshots.CatchUpGracePeriod, TimeSpan.Zero, IsAbandoned: false);
+            reply.ReceivedBytes, LogIndex.Zero, state.Options.Snapshots.CatchUpGracePeriod, TimeSpan.Zero, IsAbandoned: false);
         return leader with { CatchUps = leader.CatchUps.Add(follower, started) };
     }
 
@@ -45,7 +45,7 @@ internal static class CatchUp
 
     private static Transition CheckProgress(NodeState state, NodeId id, CatchUpProgress before)
     {
-        var (leader, policy) = ((Leader)state.Role, state.Settings.Snapshots);
+        var (leader, policy) = ((Leader)state.Role, state.Options.Snapshots);
 
         // A follower that is up to date may still be restoring the snapshot, and refuse entries later. So the record stays for a while.
         if (leader.Followers.Find(id).Case is not (FollowerProgress follower and not FollowerProgress.Excluded)
@@ -58,7 +58,7 @@ internal static class CatchUp
         var credit = isOverBudget ? TimeSpan.Zero : isUpToDate ? policy.CatchUpGracePeriod : GetCredit(state, follower, before);
         var after = new CatchUpProgress(
             GetReceivedBytes(follower), follower.MatchIndex, credit,
-            isUpToDate ? before.UpToDateFor + state.Settings.HeartbeatInterval : TimeSpan.Zero,
+            isUpToDate ? before.UpToDateFor + state.Options.HeartbeatInterval : TimeSpan.Zero,
             IsAbandoned: before.IsAbandoned ? credit < policy.CatchUpGracePeriod : credit == TimeSpan.Zero);
 
         var updated = state with { Role = leader with { CatchUps = leader.CatchUps.SetItem(id, after) } };
@@ -69,12 +69,12 @@ internal static class CatchUp
 
     private static TimeSpan GetCredit(NodeState state, FollowerProgress follower, CatchUpProgress before)
     {
-        var (policy, log) = (state.Settings.Snapshots, state.Log);
+        var (policy, log) = (state.Options.Snapshots, state.Log);
         var snapshotBytes = Math.Max(0, GetReceivedBytes(follower) - before.ReceivedBytes);
         var entryBytes = log.GetSizeUpTo(LogIndex.Max(follower.MatchIndex, log.Base.Index))
             - log.GetSizeUpTo(LogIndex.Max(before.MatchIndex, log.Base.Index));
         var earnedTicks = (double)(snapshotBytes + entryBytes) / policy.MinCatchUpBytesPerSecond * TimeSpan.TicksPerSecond;
-        var ticks = (before.Credit - state.Settings.HeartbeatInterval).Ticks + earnedTicks;
+        var ticks = (before.Credit - state.Options.HeartbeatInterval).Ticks + earnedTicks;
         return ticks >= policy.CatchUpGracePeriod.Ticks ? policy.CatchUpGracePeriod : TimeSpan.FromTicks((long)Math.Max(0, ticks));
     }
 

@@ -52,7 +52,7 @@ internal static class Compaction
     /// </remarks>
     public static bool MustEntriesWait(NodeState state) =>
         state.Compaction.SnapshotInProgress.IsSome && !state.HasAlarm(AlarmKind.SnapshotFailed)
-        && state.Log.Size - state.Log.GetSizeUpTo(state.Snapshot.LastIncluded.Index) >= state.Settings.Snapshots.LogLimit;
+        && state.Log.Size - state.Log.GetSizeUpTo(state.Snapshot.LastIncluded.Index) >= state.Options.Snapshots.LogLimit;
 
     /// <summary>Starts a snapshot that is due after a failure or a new feature level, and limits the duration of a running one.</summary>
     /// <remarks>
@@ -90,11 +90,11 @@ internal static class Compaction
                 new Reason.SnapshotIgnored(state.Self, snapshot.LastIncluded, state.Snapshot.LastIncluded.Index));
 
         Require(snapshot.LastIncluded.Index <= state.CommitIndex, "a snapshot contains only committed entries");
-        var trailingEntries = (ulong)state.Settings.Snapshots.TrailingEntries;
+        var trailingEntries = (ulong)state.Options.Snapshots.TrailingEntries;
         var lastIncluded = snapshot.LastIncluded.Index;
         var lastRemoved = new LogIndex(lastIncluded.Value > trailingEntries ? lastIncluded.Value - trailingEntries : 0);
         lastRemoved = LogIndex.Max(lastRemoved, state.Log.Base.Index);
-        var minRemovedSize = state.Log.GetSizeUpTo(lastIncluded) - state.Settings.Snapshots.GetMaxTrailingBytes(snapshot.Size);
+        var minRemovedSize = state.Log.GetSizeUpTo(lastIncluded) - state.Options.Snapshots.GetMaxTrailingBytes(snapshot.Size);
         lastRemoved = BinarySearch.FindLast(lastRemoved, lastIncluded, index => state.Log.GetSizeUpTo(index.Previous) < minRemovedSize);
 
         // A new member must get the snapshot instead of commands of an earlier level: its program may no longer have their rules.
@@ -138,7 +138,7 @@ internal static class Compaction
     /// <summary>Starts a snapshot of all committed entries, unless a replay is still unchecked. No other one may be in progress.</summary>
     public static Transition StartSnapshot(NodeState state)
     {
-        if (ReplayDigests.IsCheckAhead(state)) return state.ToTransition();
+        if (ReplayDigests.IsCheckPending(state)) return state.ToTransition();
 
         // The state machine's queue already contains all entries up to the commit index. So the snapshot includes them.
         var lastIncluded = state.Log.PositionAt(state.CommitIndex);
@@ -161,7 +161,7 @@ internal static class Compaction
     /// <summary>Warns of the first snapshot since the start that is too large to be verified.</summary>
     private static Transition WarnIfUnverified(NodeState state, NodeState before)
     {
-        var (limit, size) = (state.Settings.Snapshots.MaxVerifiedBytes, state.Snapshot.Size);
+        var (limit, size) = (state.Options.Snapshots.MaxVerifiedBytes, state.Snapshot.Size);
         var hasWarned = before.Snapshot.Size > limit && before.Compaction.PauseEnd != MonotonicTime.Zero;
         return limit > 0 && size > limit && !hasWarned
             ? state.WithReason(new Reason.SettingsWarning(TextFormat.Invariant(

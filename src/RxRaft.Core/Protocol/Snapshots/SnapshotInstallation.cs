@@ -43,7 +43,7 @@ internal static class SnapshotInstallation
 
     /// <summary>Sends as many chunks as the window allows.</summary>
     public static Transition SendChunks(NodeState state, NodeId follower, FollowerProgress.Install install) =>
-        SendChunks(state, follower, install, Math.Min(install.Window.Chunks, state.Settings.Limits.MaxInflightChunks));
+        SendChunks(state, follower, install, Math.Min(install.Window.Chunks, state.Options.Limits.MaxInflightChunks));
 
     /// <summary>Stores a chunk from the leader, and installs the snapshot after the last one.</summary>
     /// <param name="state">A node in the request's term.</param>
@@ -67,7 +67,7 @@ internal static class SnapshotInstallation
         var space = state.Space with { IsStoringLastChunk = state.Space.IsStoringLastChunk && !result.IsAwaited };
         var ended = state with { Space = space, Compaction = state.Compaction with { Incoming = None } };
         if (!result.IsStored)
-            return (ended with { Space = space with { NextIncomingSnapshot = state.Now + state.Settings.MaxElectionTimeout * 3 } })
+            return (ended with { Space = space with { NextIncomingSnapshot = state.Now + state.Options.MaxElectionTimeout * 3 } })
                 .RaiseAlarm(
                     AlarmKind.IncomingSnapshotDropped,
                     "The leader's snapshot does not fit on the disk, so this node stays behind. Free some space or enlarge the disk");
@@ -118,7 +118,7 @@ internal static class SnapshotInstallation
 
     private static Transition SendChunks(NodeState state, NodeId follower, FollowerProgress.Install install, int maxChunks)
     {
-        var (limits, size) = (state.Settings.Limits, install.Snapshot.Size);
+        var (limits, size) = (state.Options.Limits, install.Snapshot.Size);
         var round = state.Round.Next;
         var chunks = Seq<Effect>();
         var offset = install.SentBytes;
@@ -171,7 +171,7 @@ internal static class SnapshotInstallation
         {
             ReceivedBytes = receivedBytes,
             SentBytes = Math.Max(receivedBytes, install.SentBytes),
-            Window = install.Window.OnAcknowledged(receivedBytes, state.Now, state.Settings),
+            Window = install.Window.OnAcknowledged(receivedBytes, state.Now, state.Options),
             HasProgressed = true,
         }
         : receivedBytes < install.ReceivedBytes && isLatest ? install with

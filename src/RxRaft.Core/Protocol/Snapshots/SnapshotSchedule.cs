@@ -26,7 +26,7 @@ internal static class SnapshotSchedule
     /// <summary>Whether the log has a multiple of the size at which a snapshot is due, or most of the memory that it may use.</summary>
     public static bool IsDue(NodeState state, int multiple = 1)
     {
-        var policy = state.Settings.Snapshots;
+        var policy = state.Options.Snapshots;
         var entries = (long)(state.LastApplied.Value - state.Snapshot.LastIncluded.Index.Value);
         var bytes = state.AppliedSize - state.Compaction.SizeAtSnapshot;
         var maxBytes = DueShareOfLimit * policy.LogLimit;
@@ -51,7 +51,7 @@ internal static class SnapshotSchedule
     /// <summary>The policy's limits keep snapshots rare at high rates. At lower ones, a long log would only take memory.</summary>
     private static bool IsDueEarly(NodeState state, long entries, long bytes)
     {
-        var policy = state.Settings.Snapshots;
+        var policy = state.Options.Snapshots;
         var isLongEnough = entries >= Math.Max(MinEarlyEntries, policy.Entries / 10) || bytes >= Math.Max(MinEarlyBytes, policy.Bytes / 10);
         var age = state.Now - state.Compaction.StartTime;
         return isLongEnough && age >= EarlyInterval && age * GetShare(state) >= EarlyInterval;

@@ -41,7 +41,7 @@ internal sealed class AlarmJudge(Site site)
         AlarmKind.SnapshotFailed => node.Storage is { HasRefusedSnapshot: true, Space.Value: DiskSpace.Exhausted },
         AlarmKind.SnapshotDamaged => node.Storage is { HasFoundDamagedSnapshot: true, ExtraLatency.Ticks: 0 },
         AlarmKind.WritesStalled => node.Storage.CurrentWriteDuration > state.StorageStallTimeout / 2,
-        AlarmKind.TimeoutsTooShort => node.Storage.SlowWriteCount >= 5 && state.Settings.MinElectionTimeout <= TimeSpan.FromSeconds(2),
+        AlarmKind.TimeoutsTooShort => node.Storage.SlowWriteCount >= 5 && state.Options.MinElectionTimeout <= TimeSpan.FromSeconds(2),
         AlarmKind.StateMachineStalled => node.Has(Troubles.StalledApply) && state.LastApplied < state.CommitIndex
             && state.StateMachine.Stall.ForAll(work => !work.IsExpected) && !state.HasAlarm(AlarmKind.ApplyStopped),
         AlarmKind.MemberUnreachable => node.Uptime > UnreachableTime && !WasPaused(node)

@@ -36,7 +36,7 @@ internal sealed class PromptnessJudge(SwarmRun run)
 
         // For a slow disk alone, it does not hand over to voters whose own work has failed, or that have the priority 0.
         var state = Site.Cluster.GetState(leader.Node);
-        var hasStalledDisk = leader.Storage.CurrentWriteDuration > state.Settings.MaxElectionTimeout
+        var hasStalledDisk = leader.Storage.CurrentWriteDuration > state.Options.MaxElectionTimeout
             && state.CommitIndex > state.DurableIndex && !run.Story.Alarms.Contains(AlarmKind.LeaderWorkStuck)
             && state.GetOtherVoters().Exists(voter => LeaderPreference.GetPriority(state, voter) > 0);
         return hasStalledDisk || truth.Unavailable.Contains(leader);

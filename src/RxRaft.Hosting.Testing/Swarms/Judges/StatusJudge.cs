@@ -80,7 +80,7 @@ internal sealed class StatusJudge(SwarmRun run)
         }
     }
 
-    private string? FindMistake(RaftStatus status)
+    private string? FindMistake(ClusterStatus status)
     {
         if (status.FailureTolerance is not { } tolerance) return truth.MustServe ? "knows no leader" : null;
 
@@ -94,7 +94,7 @@ internal sealed class StatusJudge(SwarmRun run)
             .FirstOrDefault(mistake => mistake is not null);
     }
 
-    private string? FindMistake(SwarmProcess node, RaftMemberStatus? member) => member switch
+    private string? FindMistake(SwarmProcess node, MemberStatus? member) => member switch
     {
         null => $"does not list {node}",
         { IsAvailable: true } when truth.Unavailable.Contains(node) => $"counts {node} as available",

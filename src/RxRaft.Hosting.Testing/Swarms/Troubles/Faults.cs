@@ -58,7 +58,7 @@ internal static class Faults
         incident.Duration = TimeSpan.Zero;
         if (incident.Run.Site.Leader is not { } leader) return;
 
-        incident.Duration = 1.2 * incident.Cluster.GetState(leader.Node).Settings.MinElectionTimeout;
+        incident.Duration = 1.2 * incident.Cluster.GetState(leader.Node).Options.MinElectionTimeout;
         leader.ResetConnections();
         Cut(incident, [.. incident.Cluster.Nodes.Except([leader.Node]).Select(other => (other, leader.Node))]);
     }

@@ -181,7 +181,7 @@ internal sealed class Operator(SwarmRun run)
 
     /// <summary>Waits until the status has a property, or ends the run.</summary>
     /// <inheritdoc cref="Require"/>
-    public void RequireStatus(string step, Func<RaftStatus, bool> holds, Func<bool>? unless = null) => Require(step, async operations =>
+    public void RequireStatus(string step, Func<ClusterStatus, bool> holds, Func<bool>? unless = null) => Require(step, async operations =>
     {
         var status = await operations.GetStatusAsync();
         Demand(status.Leader is not null, "there is no leader");

@@ -21,7 +21,7 @@ internal sealed class Rollout(SwarmRun run)
     private bool HasFailed => Site.Members.Exists(node => node.Has(AlarmKind.UpgradeFailed));
 
     /// <summary>Whether an active state machine is below the level of its program.</summary>
-    public static bool HasLowerLevel(RaftStatus status) =>
+    public static bool HasLowerLevel(ClusterStatus status) =>
         (status.FeatureLevel > 0 && status.FeatureLevel < status.Node.MaxFeatureLevel)
         || status.Node.Parts.Any(part => part.FeatureLevel > 0 && part.FeatureLevel < part.MaxFeatureLevel);
 

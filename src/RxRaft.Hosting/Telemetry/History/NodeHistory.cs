@@ -89,7 +89,7 @@ internal sealed class NodeHistory(IScheduler scheduler) : IDisposable
         Latency? Collect(LatencySampler sampler) => sampler.Collect() is var (count, p50, p99) ? new(count / seconds, p50, p99) : null;
     }
 
-    /// <remarks>As in <see cref="RaftMemberStatus.Lag"/>.</remarks>
+    /// <remarks>As in <see cref="MemberStatus.Lag"/>.</remarks>
     private long? GetFollowerLag(NodeState node) => !hasStopped && node.Role is Role.Leader leader
         ? leader.Followers.Values.Select(follower => (long)node.CommitIndex.Value - (long)follower.MatchIndex.Value).Append(0).Max()
         : null;

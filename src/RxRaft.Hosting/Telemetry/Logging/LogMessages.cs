@@ -29,7 +29,7 @@ internal static partial class LogMessages
 
     [LoggerMessage(3, LogLevel.Information, "{Node} of cluster {Cluster} starts: listens at {EndPoint}, storage is {Storage}")]
     public static partial void NodeStarting(
-        this ILogger logger, NodeId node, ClusterId cluster, IPEndPoint endPoint, string storage);
+        this ILogger logger, NodeId node, ClusterName cluster, IPEndPoint endPoint, string storage);
 
     [LoggerMessage(50, LogLevel.Warning, "{Count} messages of the node were dropped, because a log provider is too slow or blocks")]
     public static partial void MessagesDropped(this ILogger logger, long count);
@@ -42,7 +42,7 @@ internal static partial class LogMessages
     [LoggerMessage(45, LogLevel.Warning,
         "Cluster, Id, Listen and Peers are not set, and the environment is Development. So this process is the only node of the cluster "
         + "'{Cluster}', at {EndPoint}, with its data in {Storage}")]
-    public static partial void SingleNodeAssumed(this ILogger logger, ClusterId cluster, IPEndPoint endPoint, string storage);
+    public static partial void SingleNodeAssumed(this ILogger logger, ClusterName cluster, IPEndPoint endPoint, string storage);
 
     [LoggerMessage(44, LogLevel.Information,
         "{Node} writes to {Directory}, inside the content root. A default host watches all files there, which can cost a fifth of the "

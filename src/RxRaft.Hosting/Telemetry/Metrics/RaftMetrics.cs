@@ -1,8 +1,6 @@
 using System.Collections.Generic;
 using System.Diagnostics.Metrics;
-using System.Linq;
 using System.Threading;
-using System.Threading.Tasks;
 
 namespace RxRaft.Hosting;
 
@@ -25,7 +23,7 @@ internal sealed class RaftMetrics
 
     /// <param name="getState">Returns the current state of the node; null if it does not run.</param>
     /// <param name="transport">The source of the transport metrics, unless it is simulated.</param>
-    /// <param name="outboxes">The source of the outbox metrics.</param>
+    /// <param name="measureOutboxes">The source of the outbox metrics.</param>
     public RaftMetrics(
         IMeterFactory meterFactory, ResolvedRaftOptions options, Func<NodeState?> getState, ITransport transport,
         Func<IEnumerable<OutboxMeasurement>>? measureOutboxes = null)

@@ -94,7 +94,7 @@ internal sealed class ClientCalls<TState, TCommand, TResult>
             Fail($"a request at {node.Id} timed out after only {Transcript.FormatTime(duration)}");
 
         // The pause before a retry is not cut short.
-        var latestEnd = options.RequestTimeout + options.Settings.HeartbeatInterval + Tolerance;
+        var latestEnd = options.RequestTimeout + options.Protocol.HeartbeatInterval + Tolerance;
         if (duration > latestEnd && asleepUntil.GetValueOrDefault(node.Id) <= start)
             Fail($"a request at {node.Id} took {Transcript.FormatTime(duration)}, in spite of its RequestTimeout");
     }

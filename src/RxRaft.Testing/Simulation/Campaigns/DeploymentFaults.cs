@@ -54,7 +54,7 @@ internal sealed class DeploymentFaults(SimulatedCluster cluster, SeededRandom ra
             (nodesWithOldTimeouts, timeoutFactor) =
             (toSeq(cluster.Nodes), timeoutFactor == 1 ? 2 + random.NextInt(MaxTimeoutFactor - 1) : 1);
 
-        var (min, max, heartbeat, drift) = Timeouts.From(cluster.Options.Settings);
+        var (min, max, heartbeat, drift) = Timeouts.From(cluster.Options.Protocol);
         var timeouts = new Timeouts(min * timeoutFactor, max * timeoutFactor, heartbeat * timeoutFactor, drift);
         var chosen = ChooseSome(nodesWithOldTimeouts);
         foreach (var node in chosen) cluster.Redeploy(node, () => cluster.SetTimeouts(node, timeouts));

@@ -46,7 +46,7 @@ internal sealed class FaultInjector(SimulatedCluster cluster, SeededRandom rando
         cluster.Network.Faults = NetworkFaults.None;
         cluster.Network.HealAll();
         // A crash at the end of a write may still be pending: the node may be paused, or have a slow clock.
-        cluster.RunUntil(current => !current.HasPendingCrash, TimeSpan.FromSeconds(5));
+        cluster.TryRunUntil(current => !current.HasPendingCrash, TimeSpan.FromSeconds(5));
         deployments.Finish(faultKinds);
         Upgrade.IfSome(upgrade => upgrade.Finish());
         cluster.Start();
@@ -143,7 +143,7 @@ internal sealed class FaultInjector(SimulatedCluster cluster, SeededRandom rando
     private void RefuseConnections(double share)
     {
         var network = cluster.Network;
-        cluster.RunUntil(current => current.Leader.Exists(node => current.GetState(node).LeaseEnd.IsSome), TimeSpan.FromSeconds(1));
+        cluster.TryRunUntil(current => current.Leader.Exists(node => current.GetState(node).LeaseEnd.IsSome), TimeSpan.FromSeconds(1));
         for (var remaining = 1 + random.NextInt(3); remaining > 0 && cluster.Leader.Case is NodeId leader; remaining--)
         {
             var refused = toSeq(cluster.Nodes).Filter(node => node != leader && random.NextBool(share)).Strict();

@@ -18,13 +18,13 @@ internal sealed class SlowDiskFaults(SimulatedCluster cluster, SeededRandom rand
         if (cluster.Leader.Case is not NodeId oldLeader) return;
 
         var old = cluster.GetState(oldLeader);
-        var latency = 1.5 * old.Settings.MaxElectionTimeout;
+        var latency = 1.5 * old.Options.MaxElectionTimeout;
         cluster.Nodes.Iter(node => cluster.SlowDownStorage(node, latency));
         cluster.Crash(oldLeader);
         if (!CanElectWithout(old)) cluster.Restart(oldLeader);
 
         var limit = 100 * latency;
-        if (!cluster.RunUntil(current => current.Leader.Map(current.GetState).Exists(HasCommitted), limit))
+        if (!cluster.TryRunUntil(current => current.Leader.Map(current.GetState).Exists(HasCommitted), limit))
             throw new LivenessException(TextFormat.Invariant(
                 $"no leader within {limit.TotalSeconds:0} s, while each write takes {latency.TotalSeconds:0.0} s, seed {cluster.Seed}"));
     }
@@ -38,5 +38,5 @@ internal sealed class SlowDiskFaults(SimulatedCluster cluster, SeededRandom rand
     }
 
     private void SlowDown(NodeId node) =>
-        cluster.SlowDownStorage(node, cluster.Options.Settings.MinElectionTimeout * random.NextBetween(0.2, 1.5));
+        cluster.SlowDownStorage(node, cluster.Options.Protocol.MinElectionTimeout * random.NextBetween(0.2, 1.5));
 }

@@ -78,7 +78,7 @@ internal class StateMachineCluster<TState, TCommand, TResult> : IDisposable
     /// <exception cref="LivenessException">The condition did not hold within the limit.</exception>
     public void ExpectWithin(Func<SimulatedCluster, bool> condition, TimeSpan limit, string expectation)
     {
-        if (!Cluster.RunUntil(condition, limit))
+        if (!Cluster.TryRunUntil(condition, limit))
             throw new LivenessException(
                 TextFormat.Invariant($"no {expectation} within {limit.TotalSeconds} s, seed {Cluster.Seed}"));
     }

@@ -31,7 +31,7 @@ internal sealed class StorageLossRecovery(SimulatedCluster cluster, bool restore
 
         // Until a peer has answered, further restarts could raise the start count above the one that the peers remember.
         if (backup.Case is StorageBackup { State.Metadata.Info.Disk: var disk })
-            cluster.RunUntil(_ => cluster.GetDurableState(node).Metadata?.Info.Disk != disk, TimeSpan.FromSeconds(5));
+            cluster.TryRunUntil(_ => cluster.GetDurableState(node).Metadata?.Info.Disk != disk, TimeSpan.FromSeconds(5));
     }
 
     /// <summary>Requests the next step of the recovery from the leader. Does nothing without a leader.</summary>

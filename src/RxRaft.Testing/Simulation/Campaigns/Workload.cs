@@ -51,7 +51,7 @@ internal sealed class Workload<TState, TCommand, TResult>(
         return this;
     }
 
-    /// <summary>Starts a client that sends short streams of commands with <c>ProposeTo</c>, until <see cref="StopClients"/>.</summary>
+    /// <summary>Starts a client that sends short streams of commands with <c>ProposeInOrder</c>, until <see cref="StopClients"/>.</summary>
     public void StartStreams() => clientTasks.Add(RunStreams());
 
     /// <summary>Stops all clients, and runs the cluster until their last requests have completed or timed out.</summary>
@@ -196,7 +196,7 @@ internal sealed class Workload<TState, TCommand, TResult>(
 
         var (certain, possible, ended) = (0, commands.Length, new TaskCompletionSource());
         using (cluster.Cluster.Schedule(RequestTimeout, () => ended.TrySetResult()))
-        using (Emit(commands).ProposeTo(cluster[target]).Subscribe(OnResult, OnError, () => ended.TrySetResult()))
+        using (cluster[target].ProposeInOrder(Emit(commands)).Subscribe(OnResult, OnError, () => ended.TrySetResult()))
             await ended.Task.ContinueInline();
 
         for (var number = certain; number < commands.Length; number++)

@@ -51,8 +51,8 @@ public sealed record WorkloadDefinition<TState, TCommand, TResult>(
     /// </summary>
     public IReadOnlyList<TCommand> FinalCommands { get; init => field = value.ToValueList(); } = ValueList<TCommand>.Empty;
 
-    /// <inheritdoc cref="SimulatedClusterOptions.ChecksDeterminism"/>
-    public bool ChecksDeterminism { get; init; } = true;
+    /// <inheritdoc cref="SimulatedClusterOptions.CheckDeterminism"/>
+    public bool CheckDeterminism { get; init; } = true;
 
     /// <summary>Compares the states of nodes. A model that has no comparer of its own does not know what the nodes leave out.</summary>
     internal IEqualityComparer<TState> NodeStateComparer => Model.StateComparer is var own && own != ValueComparer<TState>.Default

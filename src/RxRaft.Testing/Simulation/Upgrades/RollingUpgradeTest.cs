@@ -45,7 +45,7 @@ public static class RollingUpgradeTest
         var newProgram = new RecordingStateMachine<TState, TCommand, TResult>(newVersion);
         var options = SimulatedClusterOptions.Create(nodes: 3, seed).WithStateMachine(oldProgram) with
         {
-            Settings = ProtocolSettings.Paper with
+            Protocol = ProtocolOptions.Paper with
             {
                 Snapshots = new() { Entries = 2 * CommandsPerStep - 1, TrailingEntries = 0 },
                 FeatureLevelLimit = oldProgram.MinFeatureLevel,
@@ -123,7 +123,7 @@ public static class RollingUpgradeTest
 
         void WaitUntil(Func<bool> condition, string expectation)
         {
-            var isMet = cluster.RunUntil(_ => condition(), TimeSpan.FromSeconds(10));
+            var isMet = cluster.TryRunUntil(_ => condition(), TimeSpan.FromSeconds(10));
             if (toSeq(cluster.RunningNodes).Bind(node => cluster.GetState(node).Alarms) is { IsEmpty: false } alarms)
                 throw CreateViolation(cluster, alarms.Head.Message);
             if (!isMet) throw new LivenessException($"no {expectation} within 10 s, seed {seed}");

@@ -23,7 +23,7 @@ public sealed class CommandStreamException : Exception
     /// <summary>
     /// The number of commands after those that may have been applied, or may still be. If it is 0, a new stream can safely begin with
     /// the command after the applied ones. Otherwise no read of the state can tell where to begin, because they may be applied after it:
-    /// only a stream of <c>ProposeStream</c> can be continued.
+    /// only a stream of <c>ProposeResumable</c> can be continued.
     /// </summary>
     public int UncertainCount { get; }
 

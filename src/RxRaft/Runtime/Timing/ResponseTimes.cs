@@ -28,14 +28,14 @@ internal sealed class ResponseTimes
 
         // A node that was paused sends many late answers at once. They must count as one.
         var sinceLast = state.Now - lastMeasurement;
-        if (sinceLast < state.Settings.MinElectionTimeout) return;
+        if (sinceLast < state.Options.MinElectionTimeout) return;
 
         if (Measure(input, state) is { } duration)
         {
             recent.Add(duration);
             lastMeasurement = state.Now;
         }
-        else if (Median > TimeSpan.Zero && sinceLast > 10 * state.Settings.MaxElectionTimeout) recent = new();
+        else if (Median > TimeSpan.Zero && sinceLast > 10 * state.Options.MaxElectionTimeout) recent = new();
     }
 
     private TimeSpan? Measure(Input input, NodeState state) => input switch

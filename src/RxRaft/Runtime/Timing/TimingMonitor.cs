@@ -20,17 +20,17 @@ internal sealed class TimingMonitor(Action<Input> report)
         writes.OnStep(input, state);
         responses.OnStep(input, state);
         var elapsed = state.Now - lastCheck;
-        if (elapsed < state.Settings.HeartbeatInterval) return;
+        if (elapsed < state.Options.HeartbeatInterval) return;
 
         lastCheck = state.Now;
         CheckTimeouts(state);
-        CheckStalls(state, Durations.Min(elapsed, state.Settings.MaxElectionTimeout));      // a pause of the process is no stall
+        CheckStalls(state, Durations.Min(elapsed, state.Options.MaxElectionTimeout));      // a pause of the process is no stall
     }
 
     /// <remarks>An election needs two writes and an answer. A lease must outlast the next heartbeat and its answer.</remarks>
     private void CheckTimeouts(NodeState state)
     {
-        var settings = state.Settings;
+        var settings = state.Options;
         var need = Durations.Max(2 * writes.Median, settings.HeartbeatInterval) + responses.Median;
         if (need <= settings.LeaseDuration)
         {

@@ -28,7 +28,7 @@ internal sealed class WriteTimes(Action<Input> report)
         }
 
         // Below this, two writes in turn leave most of a lease unused.
-        var threshold = TimeSpan.FromTicks(state.Settings.MinElectionTimeout.Ticks / 8);
+        var threshold = TimeSpan.FromTicks(state.Options.MinElectionTimeout.Ticks / 8);
         var writeTime = Median < threshold ? TimeSpan.Zero : Durations.Min(Median, StorageStatus.MaxWriteTime);
         var slowWriteStart = state.Now - CurrentStart < threshold ? MonotonicTime.Never : CurrentStart;
         if (writeTime == reported.WriteTime && slowWriteStart == reported.SlowWriteStart) return;
@@ -40,7 +40,7 @@ internal sealed class WriteTimes(Action<Input> report)
     /// <summary>Requests a write if there has been none for a while. That keeps the disk busy for a sixth of the time at most.</summary>
     public void ProbeIfIdle(NodeState state)
     {
-        if (starts.Count > 0 || state.Now < lastActivity + state.Settings.MaxElectionTimeout + 5 * lastDuration) return;
+        if (starts.Count > 0 || state.Now < lastActivity + state.Options.MaxElectionTimeout + 5 * lastDuration) return;
 
         lastActivity = state.Now;
         report(new Input.ProbeStorage());

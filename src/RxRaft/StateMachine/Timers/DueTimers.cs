@@ -197,7 +197,7 @@ internal sealed class DueTimers<TState, TCommand, TResult>(
         try
         {
             var (node, prepared) = (view.State, PreparedCommand.Create(stateMachine, command, requests.Queue));
-            var maxBytes = node.Settings.Limits.MaxCommandBytes;
+            var maxBytes = node.Options.Limits.MaxCommandBytes;
             return (prepared.Bytes, prepared.Bytes.Length > maxBytes
                 ? TextFormat.Invariant($"it has {prepared.Bytes.Length} bytes, and {nameof(Limits.MaxCommandBytes)} is {maxBytes}")
                 : prepared.FindMissingLevel(node, part));

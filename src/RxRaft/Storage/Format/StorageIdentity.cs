@@ -9,7 +9,7 @@ internal static class StorageIdentity
 
     private const ulong Magic = 0x6B73694474666152;     // "RaftDisk"
 
-    public static void Write(StorageByteWriter buffer, ClusterId cluster, NodeId self)
+    public static void Write(StorageByteWriter buffer, ClusterName cluster, NodeId self)
     {
         buffer.WriteUInt64(Magic);
         buffer.WriteUInt32(Version);
@@ -22,7 +22,7 @@ internal static class StorageIdentity
     /// <summary>Checks that a storage belongs to a node.</summary>
     /// <exception cref="StorageCorruptionException">The file is damaged.</exception>
     /// <exception cref="StorageUnusableException">The storage belongs to another node or cluster, or has another format.</exception>
-    public static void Check(ReadOnlyMemory<byte> content, string path, string directory, ClusterId cluster, NodeId self)
+    public static void Check(ReadOnlyMemory<byte> content, string path, string directory, ClusterName cluster, NodeId self)
     {
         var (name, node) = Read(content, path, directory);
         if (name != cluster.Name)
@@ -40,11 +40,11 @@ internal static class StorageIdentity
                 path, 0, $"an identity file begins with 0x{Magic:x16}, but this one with 0x{magic:x16}");
 
         var (version, length, node) = (bytes.ReadUInt32(), bytes.ReadUInt32(), new NodeId(bytes.ReadUInt64()));
-        if (length != (uint)(bytes.Remaining - 4) || length is 0 or > ClusterId.MaxLength)
+        if (length != (uint)(bytes.Remaining - 4) || length is 0 or > ClusterName.MaxLength)
             throw new StorageCorruptionException(
                 path, 12,
                 $"a cluster name of {length} characters, but there are {bytes.Remaining - 4}; "
-                + $"a name has 1 to {ClusterId.MaxLength}");
+                + $"a name has 1 to {ClusterName.MaxLength}");
         var name = Encoding.ASCII.GetString(bytes.ReadBytes((int)length).Span);
         if ((bytes.ReadUInt32(), Checksum.Compute(content.Span[..^4])) is var (expected, found) && found != expected)
             throw new StorageCorruptionException(path, 0, Checksum.DescribeMismatch("the bytes before it", found, expected));

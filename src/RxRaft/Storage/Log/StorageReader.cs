@@ -7,7 +7,7 @@ namespace RxRaft.Storage;
 /// The number of the first segment that the log needs. Earlier segments are not opened, because they may be deleted
 /// concurrently.
 /// </param>
-internal sealed class StorageReader(IFileSystem files, ClusterId cluster, NodeId self, ulong firstNeeded = 0)
+internal sealed class StorageReader(IFileSystem files, ClusterName cluster, NodeId self, ulong firstNeeded = 0)
 {
     private readonly Seq<string> names = files.GetFileNames();
 
@@ -35,7 +35,7 @@ internal sealed class StorageReader(IFileSystem files, ClusterId cluster, NodeId
     }
 
     /// <summary>Returns the cluster and node that the identity file names.</summary>
-    public static (ClusterId Cluster, NodeId Node) ReadOwner(IFileSystem files)
+    public static (ClusterName Cluster, NodeId Node) ReadOwner(IFileSystem files)
     {
         var content = new StorageReader(files, cluster: default, self: default).ReadFile(StorageFileNames.Identity);
         var (name, node) = StorageIdentity.Read(content, files.GetPath(StorageFileNames.Identity), files.Directory);
@@ -118,7 +118,7 @@ internal sealed class StorageReader(IFileSystem files, ClusterId cluster, NodeId
     }
 
     /// <summary>Returns the CRC-32C of the cluster's name, which identifies the cluster in segment headers.</summary>
-    internal static uint GetClusterChecksum(ClusterId cluster) => Checksum.Compute(Encoding.ASCII.GetBytes(cluster.Name));
+    internal static uint GetClusterChecksum(ClusterName cluster) => Checksum.Compute(Encoding.ASCII.GetBytes(cluster.Name));
 
     private void DropCache(string name)
     {

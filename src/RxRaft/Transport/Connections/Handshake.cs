@@ -39,7 +39,7 @@ internal static class Handshake
     }
 
     /// <summary>Creates the first message of a node that opens a connection.</summary>
-    public static Proto.Hello CreateHello(ClusterId cluster, NodeId self, NodeId peer, ClusterIdentity identity = default) => new()
+    public static Proto.Hello CreateHello(ClusterName cluster, NodeId self, NodeId peer, ClusterIdentity identity = default) => new()
     {
         MinVersion      = Version,
         MaxVersion      = Version,
@@ -69,7 +69,7 @@ internal static class Handshake
     /// <param name="isPeer">Whether a node is one of this node's peers.</param>
     /// <param name="identity">The identity of this node's cluster, if it has one.</param>
     public static HandshakeResult EvaluateHello(
-        Proto.Hello hello, ClusterId cluster, NodeId self, Func<NodeId, bool> isPeer, ClusterIdentity identity = default)
+        Proto.Hello hello, ClusterName cluster, NodeId self, Func<NodeId, bool> isPeer, ClusterIdentity identity = default)
     {
         var from = new NodeId(hello.From);
 

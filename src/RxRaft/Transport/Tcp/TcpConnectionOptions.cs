@@ -58,7 +58,7 @@ public record TcpConnectionOptions
 
     /// <summary>
     /// Time between two attempts to connect to an unreachable peer, and between two confirmations that a long message is arriving. Should
-    /// not exceed <see cref="ProtocolSettings.HeartbeatInterval"/>; nodes may differ. 1 ms to one hour; default: 50 ms.
+    /// not exceed <see cref="ProtocolOptions.HeartbeatInterval"/>; nodes may differ. 1 ms to one hour; default: 50 ms.
     /// </summary>
     /// <remarks>
     /// Other messages are confirmed every four intervals, and an idle connection is checked every eight. A connection is overdue if a write

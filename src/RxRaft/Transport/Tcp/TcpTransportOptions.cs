@@ -11,9 +11,9 @@ public sealed record TcpTransportOptions : TcpConnectionOptions
     /// <param name="cluster">See <see cref="Cluster"/>.</param>
     /// <param name="nodeId">See <see cref="NodeId"/>.</param>
     /// <param name="listen">See <see cref="Listen"/>.</param>
-    public TcpTransportOptions(ClusterId cluster, NodeId nodeId, IPEndPoint listen) : this(cluster, nodeId, listen, new()) { }
+    public TcpTransportOptions(ClusterName cluster, NodeId nodeId, IPEndPoint listen) : this(cluster, nodeId, listen, new()) { }
 
-    internal TcpTransportOptions(ClusterId cluster, NodeId nodeId, IPEndPoint listen, TcpConnectionOptions connections) : base(connections)
+    internal TcpTransportOptions(ClusterName cluster, NodeId nodeId, IPEndPoint listen, TcpConnectionOptions connections) : base(connections)
     {
         Cluster = cluster;
         NodeId = nodeId;
@@ -21,7 +21,7 @@ public sealed record TcpTransportOptions : TcpConnectionOptions
     }
 
     /// <summary>The name of the cluster. Nodes of other clusters are rejected.</summary>
-    public ClusterId Cluster { get; init; }
+    public ClusterName Cluster { get; init; }
 
     /// <summary>The id of this node. Must not be 0.</summary>
     public NodeId NodeId { get; init; }

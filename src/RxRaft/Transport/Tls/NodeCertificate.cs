@@ -13,13 +13,13 @@ internal static class NodeCertificate
     private static readonly Asn1Tag DnsTag = new(TagClass.ContextSpecific, 2);
 
     /// <summary>Returns the URI that identifies a node.</summary>
-    public static string GetUriName(ClusterId cluster, NodeId node) => TextFormat.Invariant($"rxraft://{cluster}/{node.Value}");
+    public static string GetUriName(ClusterName cluster, NodeId node) => TextFormat.Invariant($"rxraft://{cluster}/{node.Value}");
 
     /// <summary>Returns the DNS name that identifies a node.</summary>
-    public static string GetDnsName(ClusterId cluster, NodeId node) => TextFormat.Invariant($"node-{node.Value}.{cluster}.rxraft");
+    public static string GetDnsName(ClusterName cluster, NodeId node) => TextFormat.Invariant($"node-{node.Value}.{cluster}.rxraft");
 
     /// <summary>Returns the URI that identifies the remote clients of a cluster.</summary>
-    public static string GetClientUriName(ClusterId cluster) => $"rxraft://{cluster}/client";
+    public static string GetClientUriName(ClusterName cluster) => $"rxraft://{cluster}/client";
 
     /// <summary>Creates the extension with one URI. <see cref="Uri"/> would reject or rewrite some names of clusters.</summary>
     public static X509SubjectAlternativeNameExtension CreateAlternativeName(string uri)
@@ -30,7 +30,7 @@ internal static class NodeCertificate
     }
 
     /// <summary>Whether a certificate belongs to the given node. Ignores case, as host names do, also in the name of the cluster.</summary>
-    public static bool IsForNode(X509Certificate2 certificate, ClusterId cluster, NodeId node)
+    public static bool IsForNode(X509Certificate2 certificate, ClusterName cluster, NodeId node)
     {
         var (uri, dns) = (GetUriName(cluster, node), GetDnsName(cluster, node));
         return ReadAlternativeNames(certificate).Exists(name =>
@@ -39,13 +39,13 @@ internal static class NodeCertificate
     }
 
     /// <summary>Says why a certificate does not belong to the given node; null if it does.</summary>
-    public static string? FindNodeProblem(X509Certificate2 certificate, ClusterId cluster, NodeId node) =>
+    public static string? FindNodeProblem(X509Certificate2 certificate, ClusterName cluster, NodeId node) =>
         IsForNode(certificate, cluster, node) ? null
         : $"The certificate names {DescribeNames(certificate)}; expected {node} of cluster {cluster}. "
             + $"It is {DescribeCertificate(certificate)}";
 
     /// <summary>Says why a remote client cannot use a certificate; null if it names the clients or any node of the cluster.</summary>
-    public static string? FindClientProblem(X509Certificate2 certificate, ClusterId cluster)
+    public static string? FindClientProblem(X509Certificate2 certificate, ClusterName cluster)
     {
         var name = Regex.Escape(cluster.Name);
         var pattern = $@"^(rxraft://{name}/(client|[0-9]+)|(client|node-[0-9]+)\.{name}\.rxraft)\z";

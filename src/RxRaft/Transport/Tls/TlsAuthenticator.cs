@@ -11,7 +11,7 @@ namespace RxRaft.Transport;
 /// A certificate is rejected after the handshake, before any data. So both sides see both certificates, and can name the wrong one.
 /// Within the handshake, that would depend on the versions of TLS and .NET.
 /// </remarks>
-internal sealed class TlsAuthenticator(TlsOptions options, ClusterId cluster, TimeProvider clock)
+internal sealed class TlsAuthenticator(TlsOptions options, ClusterName cluster, TimeProvider clock)
 {
     private volatile TlsCredentials credentials = new(options, clock.GetUtcNow());
 

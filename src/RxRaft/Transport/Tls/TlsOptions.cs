@@ -51,7 +51,7 @@ public sealed record TlsOptions(X509Certificate2 Certificate, X509Certificate2Co
     }
 
     /// <summary>Returns an error message for each option that is invalid for a node.</summary>
-    internal Seq<string> FindProblems(ClusterId cluster, NodeId self) =>
+    internal Seq<string> FindProblems(ClusterName cluster, NodeId self) =>
         Seq<(bool IsInvalid, string Message)>(
             (!Certificate.HasPrivateKey,
                 $"{nameof(TcpTransportOptions.Tls)}.{nameof(Certificate)} ({Certificate.Subject}) has no private key"),

@@ -13,7 +13,7 @@ namespace RxRaft.Transport;
 /// <param name="records">Its bytes.</param>
 /// <param name="stream">Reads and writes them.</param>
 /// <param name="cluster">The cluster that the other side's certificate must name.</param>
-internal sealed class TlsSocket(ISocket socket, RecordStream records, TlsStream stream, ClusterId cluster) : ISocket, IRemoteCertificate
+internal sealed class TlsSocket(ISocket socket, RecordStream records, TlsStream stream, ClusterName cluster) : ISocket, IRemoteCertificate
 {
     private const int MaxRecordBytes = 16 << 10;        // RFC 8446, 5.1
 

@@ -188,7 +188,7 @@ internal sealed class DeterminismCheck<TState, TCommand, TResult>(
         }
         catch (Exception failure) when (!LocalFailures.IsLocal(failure))
         {
-            report($"the states cannot be compared. Correct GetComparedValue, or turn ChecksDeterminism off: {failure}");
+            report($"the states cannot be compared. Correct GetComparedValue, or turn CheckDeterminism off: {failure}");
             return default;
         }
     }

@@ -16,7 +16,7 @@ internal sealed class VerifiedCommands<TState, TCommand, TResult>(IStateMachine<
         var copy = Deserialize(bytes);
         if (!Equals(value, copy) && ValueDigest.ComputeForContent(value) != ValueDigest.ComputeForContent(copy))
             throw new SerializationLossException($"{ValueDifference.Find(value, copy, "command")} is read back with another value, "
-                + "so the command was not proposed: correct the value or the serializer, or turn ChecksDeterminism off");
+                + "so the command was not proposed: correct the value or the serializer, or turn CheckDeterminism off");
         writer.Write(bytes.Span);
     }
 

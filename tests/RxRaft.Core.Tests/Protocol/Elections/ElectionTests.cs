@@ -330,7 +330,7 @@ public class ElectionTests
     [InlineData(2_000_000, 2_000_001)]
     public void Node_that_knows_no_leader_since_its_start_campaigns_at_least_in_the_minimum_term(ulong stored, ulong atLeast)
     {
-        var started = Given.Started() with { CurrentTerm = new(stored), Settings = Given.Settings with { MinTerm = 1_000_000 } };
+        var started = Given.Started() with { CurrentTerm = new(stored), Options = Given.Settings with { MinTerm = 1_000_000 } };
 
         Assert.InRange(Campaign(started.TickAtDeadline().State).Value, atLeast, atLeast + 300);
     }
@@ -338,7 +338,7 @@ public class ElectionTests
     [Fact]
     public void Minimum_term_grows_with_the_time_but_is_the_same_for_rivals()
     {
-        var started = Given.Started() with { Settings = Given.Settings with { MinTerm = 1_500_000 } };
+        var started = Given.Started() with { Options = Given.Settings with { MinTerm = 1_500_000 } };
 
         Assert.Equal(new(1_560_000), Campaign(started.TickAfter(60_010).State));
         Assert.Equal(new(1_560_000), Campaign(started.TickAfter(60_100).State));
@@ -348,7 +348,7 @@ public class ElectionTests
     [Fact]
     public void Node_that_has_followed_a_leader_skips_no_term()
     {
-        var follower = Given.FollowerOf(S2) with { Settings = Given.Settings with { MinTerm = 1_000_000 } };
+        var follower = Given.FollowerOf(S2) with { Options = Given.Settings with { MinTerm = 1_000_000 } };
 
         Assert.Equal(T(4), Campaign(follower.TickAtDeadline().State));
     }

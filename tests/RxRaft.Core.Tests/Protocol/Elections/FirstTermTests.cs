@@ -31,7 +31,7 @@ public sealed class FirstTermTests
 
     private static int GetDay(NodeState candidate) => TimeSpan.FromMilliseconds((long)candidate.CurrentTerm.Value).Days;
 
-    private static NodeState Start(int day) => SetClock(Given.Started() with { Settings = Given.Settings with { MinTerm = 1 } }, day);
+    private static NodeState Start(int day) => SetClock(Given.Started() with { Options = Given.Settings with { MinTerm = 1 } }, day);
 
     private static NodeState SetClock(NodeState state, int day) => state.Process(new Input.WallClockChanged(GetNoon(day))).State;
 

@@ -7,7 +7,7 @@ public sealed class LeaderPreferenceTests
 {
     private const int Delay = 20;
 
-    private static readonly ProtocolSettings Settings = Given.Settings with { PreferredLeaderDelay = Ms(50 * Delay) };
+    private static readonly ProtocolOptions Settings = Given.Settings with { PreferredLeaderDelay = Ms(50 * Delay) };
 
     [Fact]
     public void Leader_transfers_to_a_preferred_voter_after_the_delay() => AssertTransferAfter(Delay, CreateLeader(1, 1, 2));

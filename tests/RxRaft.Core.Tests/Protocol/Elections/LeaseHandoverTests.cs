@@ -61,7 +61,7 @@ public class LeaseHandoverTests
     [InlineData(true)]
     public void Leader_commits_and_serves_quorum_reads_at_once_without_old_lease_reads(bool ownLeaseReads)
     {
-        var candidate = CreateCandidate() with { Settings = Given.Settings with { LeaseReads = ownLeaseReads } };
+        var candidate = CreateCandidate() with { Options = Given.Settings with { UseLeaseReads = ownLeaseReads } };
 
         var read = Confirm(candidate.VotedBy(S2, Report(100)).State).Read(7);
 
@@ -124,7 +124,7 @@ public class LeaseHandoverTests
         Assert.Equal(Ms(100), GetNextTimeout(waiting with { Failover = FailoverState.Initial }));
 
         static TimeSpan GetNextTimeout(NodeState leader) =>
-            AgreedTimeouts.UpdateLeader(leader, leader.GetLeaderRole()).State.Settings.MinElectionTimeout;
+            AgreedTimeouts.UpdateLeader(leader, leader.GetLeaderRole()).State.Options.MinElectionTimeout;
     }
 
     /// <summary>An early candidate at 1,040 ms. Its own report lasts until 1,150 ms.</summary>

@@ -48,7 +48,7 @@ public class SlowStorageTests
 
         var after = leader.Receive(S2, Receipt(leader)).State;
 
-        Assert.Equal(leader.Now + leader.Settings.LeaseDuration, after.LeaseEnd);
+        Assert.Equal(leader.Now + leader.Options.LeaseDuration, after.LeaseEnd);
         Assert.Equal(leader.CommitIndex, after.CommitIndex);
         Assert.Equal(leader.GetProgress(S2), after.GetProgress(S2));
     }

@@ -16,8 +16,8 @@ public sealed class TimeoutChangeTests
 
         var restarted = follower.Restart(settings: Long.ApplyTo(Given.Settings)).State;
 
-        Assert.Equal(hasS3Changed ? Long : Short, Timeouts.From(restarted.Settings));
-        Assert.InRange(restarted.ElectionDeadline.SinceStart, restarted.Settings.MinElectionTimeout, restarted.Settings.MaxElectionTimeout);
+        Assert.Equal(hasS3Changed ? Long : Short, Timeouts.From(restarted.Options));
+        Assert.InRange(restarted.ElectionDeadline.SinceStart, restarted.Options.MinElectionTimeout, restarted.Options.MaxElectionTimeout);
     }
 
     [Theory]
@@ -38,7 +38,7 @@ public sealed class TimeoutChangeTests
     {
         var follower = Given.Follower(term: 3).Receive(S2, WithTimeouts(Samples.Message(kind, term), Long)).State;
 
-        Assert.Equal(areTaken ? Long : Short, Timeouts.From(follower.Settings));
+        Assert.Equal(areTaken ? Long : Short, Timeouts.From(follower.Options));
     }
 
     [Theory]

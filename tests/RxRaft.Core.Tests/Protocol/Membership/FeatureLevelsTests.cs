@@ -89,9 +89,9 @@ public sealed class FeatureLevelsTests
     }
 
     [Theory]
-    [InlineData(null, TrialResult.Failed)]
-    [InlineData(1, TrialResult.Passed)]
-    public void Canary_does_not_hold_back_a_part_that_the_previous_release_has(int? limit, TrialResult trial)
+    [InlineData(null, UpgradeTrialResult.Failed)]
+    [InlineData(1, UpgradeTrialResult.Passed)]
+    public void Canary_does_not_hold_back_a_part_that_the_previous_release_has(int? limit, UpgradeTrialResult trial)
     {
         var mixed = leader.Deploy(Main, Locks)
             .WithMember(S3, info => info with { Parts = [MainUpTo(2), Locks], FeatureLevelLimit = limit, UpgradeTrial = trial });
@@ -130,10 +130,10 @@ public sealed class FeatureLevelsTests
     }
 
     [Theory]
-    [InlineData(false, null, TrialResult.None, "missing at S3")]
-    [InlineData(true, 1, TrialResult.Passed, "FeatureLevelLimit of S3")]
-    [InlineData(true, null, TrialResult.Failed, "UpgradeState fails at S3")]
-    public void Rejection_names_the_member_that_holds_a_part_back(bool hasPart, int? limit, TrialResult trial, string text)
+    [InlineData(false, null, UpgradeTrialResult.None, "missing at S3")]
+    [InlineData(true, 1, UpgradeTrialResult.Passed, "FeatureLevelLimit of S3")]
+    [InlineData(true, null, UpgradeTrialResult.Failed, "UpgradeState fails at S3")]
+    public void Rejection_names_the_member_that_holds_a_part_back(bool hasPart, int? limit, UpgradeTrialResult trial, string text)
     {
         var waiting = leader.Deploy(Main, Locks)
             .WithMember(S3, info => info with { Parts = hasPart ? info.Parts : [Main], FeatureLevelLimit = limit, UpgradeTrial = trial })

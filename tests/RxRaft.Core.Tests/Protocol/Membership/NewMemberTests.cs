@@ -6,7 +6,7 @@ namespace RxRaft.Tests;
 /// <summary>§4.2: new members, members that have lost their storage, and removed members.</summary>
 public class NewMemberTests
 {
-    private static readonly ProtocolSettings SmallLag = Given.Settings with { Limits = new() { MaxPromotionLag = 2 } };
+    private static readonly ProtocolOptions SmallLag = Given.Settings with { Limits = new() { MaxPromotionLag = 2 } };
 
     [Fact]
     public void Learner_becomes_voter_only_when_it_has_nearly_caught_up()

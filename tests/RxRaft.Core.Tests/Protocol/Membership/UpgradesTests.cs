@@ -12,9 +12,9 @@ public sealed class UpgradesTests
     private NodeState InFinalTrial => deployed.RunHeartbeats(EnoughHeartbeats);
 
     [Theory]
-    [InlineData(TrialResult.None)]
-    [InlineData(TrialResult.Failed)]
-    public void Commands_do_not_wait_before_every_member_has_passed_its_trial(TrialResult ofS3)
+    [InlineData(UpgradeTrialResult.None)]
+    [InlineData(UpgradeTrialResult.Failed)]
+    public void Commands_do_not_wait_before_every_member_has_passed_its_trial(UpgradeTrialResult ofS3)
     {
         var waiting = deployed.WithMember(S3, info => info with { UpgradeTrial = ofS3 }).RunUpgrade();
 

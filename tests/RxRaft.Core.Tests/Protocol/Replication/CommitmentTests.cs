@@ -228,7 +228,7 @@ public class CommitmentTests
     [Fact]
     public void Follower_that_requests_read_index_also_receives_commit_index()
     {
-        var leader = Given.EstablishedLeader(settings: Given.Settings with { LeaseReads = true }).Propose(8).State.Persisted().State;
+        var leader = Given.EstablishedLeader(settings: Given.Settings with { UseLeaseReads = true }).Propose(8).State.Persisted().State;
         var committed = leader.Receive(S3, Messages.AppendSucceeded(leader)).State.AcknowledgedBy(S2);
 
         var after = committed.Receive(S2, new RaftMessage.ReadIndex(committed.CurrentTerm, new Round(7)));

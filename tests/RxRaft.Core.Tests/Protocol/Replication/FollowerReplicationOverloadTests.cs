@@ -7,7 +7,7 @@ namespace RxRaft.Tests;
 /// </summary>
 public class FollowerReplicationOverloadTests
 {
-    private static readonly ProtocolSettings SmallBacklog = Given.SettingsWith(new() { MaxBacklogBytes = 100 });      // three no-op entries
+    private static readonly ProtocolOptions SmallBacklog = Given.SettingsWith(new() { MaxBacklogBytes = 100 });      // three no-op entries
 
     [Fact]
     public void Overloaded_follower_rejects_entries_and_commits_those_it_has()
@@ -63,7 +63,7 @@ public class FollowerReplicationOverloadTests
     [InlineData(4 * 32 - 1, false)]
     public void Follower_is_overloaded_only_above_the_backlog_limit(long limit, bool isAccepted)
     {
-        var follower = CreateOverloadedFollower() with { Settings = Given.SettingsWith(new() { MaxBacklogBytes = limit }) };
+        var follower = CreateOverloadedFollower() with { Options = Given.SettingsWith(new() { MaxBacklogBytes = limit }) };
 
         var append = follower.Receive(S2, Messages.Append(4, At(4, 4), [4], round: 3));
 
@@ -85,7 +85,7 @@ public class FollowerReplicationOverloadTests
     [Fact]
     public void Backlog_stays_bounded_while_the_state_machine_applies_nothing()
     {
-        var follower = Given.FollowerOf(S2) with { Settings = Given.SettingsWith(new() { MaxBacklogBytes = 10 * Logs.Entry(3, 1).Size }) };
+        var follower = Given.FollowerOf(S2) with { Options = Given.SettingsWith(new() { MaxBacklogBytes = 10 * Logs.Entry(3, 1).Size }) };
         var largestBacklog = 0L;
         for (var index = 0ul; index < 1_000; index += 2)
         {

@@ -169,7 +169,7 @@ public class LinearizableReadsFollowerTests
     [Fact]
     public void Queued_requested_and_confirmed_reads_count_as_pending()
     {
-        var follower = Given.FollowerOf(S2) with { Settings = Given.SettingsWith(new() { MaxPendingReads = 3 }) };
+        var follower = Given.FollowerOf(S2) with { Options = Given.SettingsWith(new() { MaxPendingReads = 3 }) };
         follower = follower.Read(1).State;
         follower = follower.Receive(S2, new ReadIndexReply(T(3), follower.GetReadRound(), Index(4))).State.Read(2).State.Read(3).State;
 

@@ -6,7 +6,7 @@ namespace RxRaft.Tests;
 /// <summary>§6.4: the leader serves reads without log entries.</summary>
 public class LinearizableReadsTests
 {
-    private static readonly ProtocolSettings LeaseReads = Given.Settings with { LeaseReads = true };
+    private static readonly ProtocolOptions LeaseReads = Given.Settings with { UseLeaseReads = true };
 
     [Fact]
     public void Read_waits_until_a_quorum_has_answered_a_later_round()
@@ -164,7 +164,7 @@ public class LinearizableReadsTests
 
         Assert.True(leader.LeaseEnd.Exists(end => end > leader.Now));
         Assert.Empty(leader.Read(1).GetServedReads());
-        Assert.False(ProtocolSettings.Paper.LeaseReads);
+        Assert.False(ProtocolOptions.Paper.UseLeaseReads);
     }
 
     [Fact]
@@ -172,7 +172,7 @@ public class LinearizableReadsTests
     {
         var leader = ClientScenario.CreateLeader(settings: LeaseReads);
         var end = leader.LeaseEnd.IfNone(MonotonicTime.Zero);
-        var withDrift = leader with { Settings = LeaseReads with { ClockDriftBound = 0.5 } };
+        var withDrift = leader with { Options = LeaseReads with { ClockDriftBound = 0.5 } };
 
         Assert.Equal([1ul], leader.ReadAt(end + Ms(-0.1), 1).GetServedReads());
         Assert.Empty(leader.ReadAt(end, 1).GetServedReads());
@@ -183,7 +183,7 @@ public class LinearizableReadsTests
     [Fact]
     public void Lease_read_waits_for_the_first_commit_of_the_term()
     {
-        var leader = (Given.Leader(term: 4, log: Logs.Of(1, 2)) with { Settings = LeaseReads }).Persisted().State;
+        var leader = (Given.Leader(term: 4, log: Logs.Of(1, 2)) with { Options = LeaseReads }).Persisted().State;
         leader = leader.Receive(S2, Messages.AppendSucceeded(leader, through: 2)).State;
 
         Assert.True(leader.LeaseEnd.Exists(end => end > leader.Now));
@@ -214,7 +214,7 @@ public class LinearizableReadsTests
     [Fact]
     public void Reads_that_wait_for_the_first_commit_of_the_term_count_as_pending()
     {
-        var leader = Given.Leader() with { Settings = Given.SettingsWith(new() { MaxPendingReads = 2 }) };
+        var leader = Given.Leader() with { Options = Given.SettingsWith(new() { MaxPendingReads = 2 }) };
 
         Assert.Equal(
             [Samples.Request(3), Samples.Request(4)], leader.Read(1, 2).State.Read(3, 4).Answers().Select(answer => answer.Request));
@@ -225,7 +225,7 @@ public class LinearizableReadsTests
     {
         var settings = Given.SettingsWith(new() { MaxPendingReads = 3 });
         var leader = ClientScenario.CreateLeader(settings: settings).Read(1).State;
-        var follower = (Given.FollowerOf(S2) with { Settings = settings }).Read(1).State;
+        var follower = (Given.FollowerOf(S2) with { Options = settings }).Read(1).State;
 
         foreach (var after in new[] { leader.Read(2, 3, 4, 5), follower.Read(2, 3, 4, 5) })
             Assert.Equal([(Samples.Request(4), Busy(3)), (Samples.Request(5), Busy(3))], after.Answers());

@@ -56,7 +56,7 @@ public class ProposalForwardingTests
     [Fact]
     public void Client_receives_the_leader_id_if_forwarding_is_disabled()
     {
-        var follower = Given.FollowerOf(S2) with { Settings = Given.Settings with { ForwardProposals = false } };
+        var follower = Given.FollowerOf(S2) with { Options = Given.Settings with { ForwardProposals = false } };
 
         var after = follower.Propose(First);
 

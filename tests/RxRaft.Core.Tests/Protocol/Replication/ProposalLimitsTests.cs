@@ -101,7 +101,7 @@ public class ProposalLimitsTests
     [Fact]
     public void Follower_rejects_proposals_above_limit_of_forwarded_proposals()
     {
-        var follower = Given.FollowerOf(S2) with { Settings = Given.SettingsWith(new() { MaxPendingProposals = 2 }) };
+        var follower = Given.FollowerOf(S2) with { Options = Given.SettingsWith(new() { MaxPendingProposals = 2 }) };
         follower = follower.Propose(ClientScenario.CreateProposal(1)).State;
 
         var second = follower.Propose(ClientScenario.CreateProposal(2), ClientScenario.CreateProposal(4));

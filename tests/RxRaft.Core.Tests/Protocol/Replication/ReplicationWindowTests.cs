@@ -160,7 +160,7 @@ public class ReplicationWindowTests
             Snapshots = new() { Entries = 20, TrailingEntries = 5 },
             Limits = new() { MaxInflightAppends = 3 },
         };
-        var leader = ClientScenario.CreateLeader().AcknowledgedBy(S3) with { Settings = settings };
+        var leader = ClientScenario.CreateLeader().AcknowledgedBy(S3) with { Options = settings };
         var start = leader.Now;
 
         for (var number = 1ul; leader.Now - start < TimeSpan.FromHours(3); number++)

@@ -7,7 +7,7 @@ public class AwaitedSnapshotTests
 {
     private const int Limit = 4 * 32;       // four entries without a command
 
-    private static readonly ProtocolSettings SmallLog = Given.Settings with { Snapshots = new() { MaxLogBytes = Limit } };
+    private static readonly ProtocolOptions SmallLog = Given.Settings with { Snapshots = new() { MaxLogBytes = Limit } };
 
     [Fact]
     public void Follower_takes_entries_during_a_snapshot_until_its_log_is_full()

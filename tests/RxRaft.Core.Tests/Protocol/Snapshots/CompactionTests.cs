@@ -6,7 +6,7 @@ namespace RxRaft.Tests;
 /// <summary>§5.1: when a node takes a snapshot, and which entries it then removes from its log.</summary>
 public class CompactionTests
 {
-    private static readonly ProtocolSettings EveryFourEntries =
+    private static readonly ProtocolOptions EveryFourEntries =
         Given.Settings with { Snapshots = new() { Entries = 4, TrailingEntries = 1 } };
 
     [Fact]
@@ -98,7 +98,7 @@ public class CompactionTests
     public void Entries_in_the_last_snapshot_do_not_trigger_another()
     {
         var settings = Given.Settings with { Snapshots = new() { Bytes = 4 * Logs.Entry(1, 1).Size } };
-        var follower = Given.Follower(log: Logs.Of(1, 1, 1, 1, 1, 1, 1, 1, 1)) with { Settings = settings };
+        var follower = Given.Follower(log: Logs.Of(1, 1, 1, 1, 1, 1, 1, 1, 1)) with { Options = settings };
         var applied = follower.Receive(S2, Messages.Heartbeat(3, At(1, 9), commit: 9)).State.Applied(4);
         var compacted = applied.State
             .SnapshotTaken(new(GetTakeSnapshot(applied).LastIncluded, applied.State.Configuration, Size: 9)).State;
@@ -192,7 +192,7 @@ public class CompactionTests
     {
         var configure = new LogEntry(At(1, 5), new Payload.Configure(ClusterOf(5)));
         var log = Logs.Of(1, 1, 1, 1).WithSnapshot(Snapshot.CreateInitial(ClusterOf(3)), LogPosition.Zero).Append(Seq1(configure));
-        var follower = Given.Follower(log: log) with { Settings = EveryFourEntries };
+        var follower = Given.Follower(log: log) with { Options = EveryFourEntries };
         follower = follower.Receive(S2, Messages.Heartbeat(3, At(1, 4), commit: 4)).State;
 
         var takeSnapshot = GetTakeSnapshot(follower.Applied(4));
@@ -354,12 +354,12 @@ public class CompactionTests
     }
 
     /// <summary>A follower with ten entries, some of them committed and none applied.</summary>
-    private static NodeState CreateFollower(ulong commit, ProtocolSettings? settings = null) =>
-        (Given.Follower(log: Logs.Of(1, 1, 1, 1, 1, 1, 1, 1, 1, 1)) with { Settings = settings ?? EveryFourEntries })
+    private static NodeState CreateFollower(ulong commit, ProtocolOptions? settings = null) =>
+        (Given.Follower(log: Logs.Of(1, 1, 1, 1, 1, 1, 1, 1, 1, 1)) with { Options = settings ?? EveryFourEntries })
             .Receive(S2, Messages.Heartbeat(3, At(1, 10), commit)).State;
 
     /// <summary>The same follower after it has applied the committed entries and taken a snapshot of them.</summary>
-    private static (Snapshot, NodeState) CreateCompactedFollower(ulong commit, ProtocolSettings? settings = null)
+    private static (Snapshot, NodeState) CreateCompactedFollower(ulong commit, ProtocolOptions? settings = null)
     {
         var takingSnapshot = CreateFollower(commit, settings).Applied().State;
         var snapshot = new Snapshot(At(1, commit), takingSnapshot.Configuration, Size: 9);

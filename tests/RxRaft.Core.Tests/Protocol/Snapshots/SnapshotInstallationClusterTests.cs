@@ -6,7 +6,7 @@ namespace RxRaft.Tests;
 /// <summary>§5.1: snapshot installation in a simulated cluster, with lost messages and crashes.</summary>
 public class SnapshotInstallationClusterTests
 {
-    private static readonly ProtocolSettings SmallSnapshots = Given.Settings with
+    private static readonly ProtocolOptions SmallSnapshots = Given.Settings with
     {
         Limits = new() { SnapshotChunkBytes = 16, MaxInflightChunks = 2 },
         Snapshots = new() { Entries = 8, TrailingEntries = 0 },

@@ -6,7 +6,7 @@ namespace RxRaft.Tests;
 /// <summary>§5.1: how a leader sends a snapshot to a follower in chunks.</summary>
 public class SnapshotInstallationTests
 {
-    private static readonly ProtocolSettings SmallChunks = Given.Settings with
+    private static readonly ProtocolOptions SmallChunks = Given.Settings with
     {
         Limits = new() { SnapshotChunkBytes = 10, MaxInflightChunks = 2 },
         Snapshots = new() { Entries = 4, TrailingEntries = 0 },

@@ -32,7 +32,7 @@ public class SnapshotRepairTests
     public void Follower_whose_state_differs_stops_taking_entries_at_its_limit_while_it_waits_for_a_snapshot()
     {
         var follower = Given.FollowerOf(S2);
-        follower = follower with { Settings = follower.Settings with { Snapshots = new() { MaxLogBytes = 1 } } };
+        follower = follower with { Options = follower.Options with { Snapshots = new() { MaxLogBytes = 1 } } };
         follower = follower.Process(new Input.AlarmChanged(AlarmKind.StateDiverged, "differs")).State;
         follower = follower.Process(new Input.DamageChanged(new((follower.Snapshot.LastIncluded, "damaged"), None))).State;
         follower = follower.Receive(S2, Messages.Append(3, follower.LastLog, [3, 3], commit: 2)).State;

@@ -6,7 +6,7 @@ namespace RxRaft.Hosting;
 public sealed class NodeHistoryTests
 {
     private static readonly NodeState Follower =
-        FoundedCluster.Boot(new NodeId(1), ClusterConfiguration.Of(1, 2, 3), ProtocolSettings.Paper).State;
+        FoundedCluster.Boot(new NodeId(1), ClusterConfiguration.Of(1, 2, 3), ProtocolOptions.Paper).State;
 
     private readonly TestScheduler scheduler = new();
     private readonly NodeHistory history;

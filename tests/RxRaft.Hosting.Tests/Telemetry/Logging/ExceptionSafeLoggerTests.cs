@@ -29,7 +29,7 @@ public sealed class ExceptionSafeLoggerTests
         await hosts.First.StopAsync().WaitAsync(TestHosts.MaxWait);
 
         Assert.True(provider.Exceptions > 10);
-        FileStorage.Open(dataDirectory, new ClusterId("test"), new NodeId(1)).Dispose();        // throws if it is still in use
+        FileStorage.Open(dataDirectory, new ClusterName("test"), new NodeId(1)).Dispose();        // throws if it is still in use
         Directory.Delete(dataDirectory, recursive: true);
     }
 

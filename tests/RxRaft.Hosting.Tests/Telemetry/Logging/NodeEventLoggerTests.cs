@@ -34,7 +34,7 @@ public sealed class NodeEventLoggerTests
     {
         var logger      = new FakeLogger();
         var eventLogger = new NodeEventLogger(new NodeId(1), logger, NullLogger.Instance);
-        var state = FoundedCluster.Boot(new NodeId(1), ClusterConfiguration.Of(1), ProtocolSettings.Paper with { Seed = 1 }).State;
+        var state = FoundedCluster.Boot(new NodeId(1), ClusterConfiguration.Of(1), ProtocolOptions.Paper with { Seed = 1 }).State;
 
         foreach (var term in (ulong[])[1, 1, 1, 2, 2])
             eventLogger.LogTransition(new(

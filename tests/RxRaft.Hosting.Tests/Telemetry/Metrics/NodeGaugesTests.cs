@@ -87,7 +87,7 @@ public sealed class NodeGaugesTests : IDisposable
     {
         var configuration = new ClusterConfiguration.Simple(
             NodeSet.Of(new NodeId(1), new NodeId(2), new NodeId(3)), NodeSet.Of(new NodeId(4)));
-        var booted = FoundedCluster.Boot(new NodeId(1), configuration, ProtocolSettings.Paper).State;
+        var booted = FoundedCluster.Boot(new NodeId(1), configuration, ProtocolOptions.Paper).State;
         var read   = new ReadRequest.Local(Request);
         return booted with
         {

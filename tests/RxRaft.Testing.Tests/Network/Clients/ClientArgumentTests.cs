@@ -19,15 +19,15 @@ public sealed class ClientArgumentTests
         var (remote, node, filter, argument) = (client.Remote, nodes[0], Counter.Multiples, new Padded(3));
         foreach (var allows in new[] { true, false })
         {
-            Check(remote.Changes(FeedReplies.Start, allows).Record(), isFiltered: false, FeedReplies.Start, allows);
+            Check(remote.ObserveChanges(FeedReplies.Start, allows).Record(), isFiltered: false, FeedReplies.Start, allows);
             Check(remote.ReadChangesAsync(FeedReplies.Start, allows).Record(), isFiltered: false, FeedReplies.Start, allows);
-            Check(remote.Changes(filter, argument, FeedReplies.Start, allows).Record(), isFiltered: true, FeedReplies.Start, allows);
+            Check(remote.ObserveChanges(filter, argument, FeedReplies.Start, allows).Record(), isFiltered: true, FeedReplies.Start, allows);
             Check(remote.ReadChangesAsync(filter, argument, FeedReplies.Start, allows).Record(), true, FeedReplies.Start, allows);
         }
 
-        Check(remote.Changes().Record(), isFiltered: false);
+        Check(remote.ObserveChanges().Record(), isFiltered: false);
         Check(remote.ReadChangesAsync().Record(), isFiltered: false);
-        Check(remote.Changes(filter, argument).Record(), isFiltered: true);
+        Check(remote.ObserveChanges(filter, argument).Record(), isFiltered: true);
         Check(remote.ReadChangesAsync(filter, argument).Record(), isFiltered: true);
 
         var open = remote.ReadChangesAsync().Record();
@@ -124,7 +124,7 @@ public sealed class ClientArgumentTests
         Action[] mistakes =
         [
             () => remote.ProposeAsync(null!), () => remote.ProposeAsync(new(1), ""), () => remote.ProposeAsync(new(1), null!),
-            () => remote.ReadAsync(Counter.Divided, null!), () => remote.Observe<int, int>(null!, 1), () => remote.Changes(null!, 1),
+            () => remote.ReadAsync(Counter.Divided, null!), () => remote.Observe<int, int>(null!, 1), () => remote.ObserveChanges(null!, 1),
         ];
         world.Check(mistakes.All(Outcomes.Throws<ArgumentException>), "Wrong arguments are refused");
     });
@@ -144,7 +144,7 @@ public sealed class ClientArgumentTests
         world.Check(CountWritten(1) == 1, "A single caller writes at once");
 
         nodes[0].Answer = ScriptedNode.OpenSession;
-        Observable.Range(1, 1_030).Select(value => new Padded(value)).ProposeTo(client.Remote).Record();
+        client.Remote.ProposeInOrder(Observable.Range(1, 1_030).Select(value => new Padded(value))).Record();
         world.Run(100);
         world.CheckRange(nodes[0].Requests.Count(request => request.Command is not null), 1_024, 1_024, "1,024 commands may be open");
 

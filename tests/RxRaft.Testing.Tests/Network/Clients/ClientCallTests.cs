@@ -40,7 +40,7 @@ public sealed class ClientCallTests
         nodes[1].Send(new() { Retry = "" });
         world.Await(() => nodes[1].Requests.Count == 2, 25, "On a young route, a pause is short");
         _ = client.Remote.ReadStaleAsync(Counter.Divided, new(1));
-        Observable.Return(new Padded(1)).ProposeTo(client.Remote).Record();
+        client.Remote.ProposeInOrder(Observable.Return(new Padded(1))).Record();
         world.Run(20);
         world.Check(nodes[1].Requests.Any(request => request.ReadStale is not null), "A stale read is sent as one");
         world.Check(nodes[1].Requests[^1].OpenSession is { IsOrdered: true }, "A stream has an ordered session");
@@ -99,7 +99,7 @@ public sealed class ClientCallTests
         Play(client.Propose());
         world.Check(node.Requests[^1].Command is { Session.Id: 5, Sequence: 2, FirstUnanswered: 1 }, "An idle session is replaced");
         var source = Observable.Timer(TimeSpan.Zero, TimeSpan.FromSeconds(3), client.Clock).Select(value => new Padded(value));
-        client.Remote.ProposeStream("import", _ => source).Record();
+        client.Remote.ProposeResumable("import", _ => source).Record();
         Play(Task.CompletedTask, new() { AppliedCount = 0 }, value);
         world.Run(3_000);
         world.Check(node.Requests[^1].ClaimStream is { Previous: 6, Session.Id: 7 }, "An idle stream names its previous session");
@@ -139,7 +139,7 @@ public sealed class ClientCallTests
         world.HasBadInput = true;
         world.Check(Try(() => client.Remote.CheckClusterIdentity = _ => { }).IsFail(), "A check of the identity cannot begin late");
         client.Remote.CheckClusterIdentity = null;
-        (values, var feed) = (client.Remote.States.Record(), client.Remote.Changes().Record());
+        (values, var feed) = (client.Remote.States.Record(), client.Remote.ObserveChanges().Record());
         world.Run(world.Pick(0, 50));
         client.Stop();
         world.Check(values.IsCompleted && feed.IsCompleted, "Disposal completes subscriptions");

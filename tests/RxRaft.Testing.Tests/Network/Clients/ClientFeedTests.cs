@@ -13,7 +13,7 @@ public sealed class ClientFeedTests
         var ((client, nodes), limit, checks) = (ScriptedNode.StartGroup(world), 1_000 + world.Plan.Silence, 0);
         client.Remote.CheckClusterIdentity = _ => checks++;
         world.Sockets.PartialProbability = 0;       // a partial frame counts as a full link
-        var feed = client.Remote.Changes(Start).Record();
+        var feed = client.Remote.ObserveChanges(Start).Record();
         world.Run(world.Draw(50, 900));
         nodes[0].Send(new() { Fragment = new() });
         nodes[0].Send(CreateMark(6));
@@ -84,27 +84,27 @@ public sealed class ClientFeedTests
             node.Status.Members[(ulong)node.Number] = $"{node.Address}";
         }
 
-        var feed = client.Remote.Changes(Start).Record();
+        var feed = client.Remote.ObserveChanges(Start).Record();
         world.Await(() => feed.Items.Count == 1, 4 * world.Plan.RoundTrip, "A reset comes if no node has the commands");
         world.Check(nodes.Select(node => node.Requests.Count).SequenceEqual([2, 1, 1]), "All nodes are asked before the best one resets");
         feed.Unsubscribe();
-        feed = client.Remote.Changes(Start, allowReset: false).Record();
+        feed = client.Remote.ObserveChanges(Start, allowReset: false).Record();
         world.Await(() => feed.Error.IsRejection(RejectionCause.ResetRequired), 100, "A subscriber may refuse resets");
         world.Check(nodes[0].Requests.Count == 3, "A refused state is not sent");
         _ = new ScriptedNode(world, 4) { IsMute = true };
         var patient = new CounterClient(world, 21, [1, 4]);
-        feed = patient.Remote.Changes(Start).Record();
+        feed = patient.Remote.ObserveChanges(Start).Record();
         world.Await(() => feed.Items.Count == 1, 5_000, 5_300, "A reset waits for the first attempt at each address");
         patient.Stop();
         System.Array.ForEach(nodes, node => node.Announce(1, 0));
-        feed = client.Remote.Changes(Start).Record();
+        feed = client.Remote.ObserveChanges(Start).Record();
         world.Run(2_000);
         world.Check(feed.Items.Count == 0, "There is no reset without a leader");
         world.CheckRange(nodes[2].Requests.Count - 2, 10, 21, "Rounds back off");
         nodes[0].Announce(1, 1);
         world.Await(() => feed.Items.Count == 1, 4 * world.Plan.RoundTrip, "A new route ends a pause");
         nodes[0].Answer = _ => CreateReset(ResetCause.Start);
-        feed = client.Remote.Changes(allowReset: false).Record();
+        feed = client.Remote.ObserveChanges(allowReset: false).Record();
         world.Run(50);
         nodes[0].Send(CreateReset(ResetCause.Upgrade));
         world.Check(feed.Items.Count == 1 && feed.Error.IsRejection(RejectionCause.ResetRequired), "Only the first state is no reset");
@@ -116,12 +116,12 @@ public sealed class ClientFeedTests
         var (client, nodes) = ScriptedNode.StartGroup(world);
         var full = ScriptedNode.CreateRefusal(RejectionCause.TooManySubscribers);
         System.Array.ForEach(nodes, node => node.Answer = _ => full);
-        var feed = client.Remote.Changes(Start).Record();
+        var feed = client.Remote.ObserveChanges(Start).Record();
         world.Await(() => feed.Error.IsRejection(RejectionCause.TooManySubscribers), 50, "A new feed fails if all nodes are full");
         _ = new ScriptedNode(world, 4) { IsMute = true };
-        var early = new CounterClient(world, 21, [1, 4]).Remote.Changes(Start).Record();
+        var early = new CounterClient(world, 21, [1, 4]).Remote.ObserveChanges(Start).Record();
         nodes[2].Answer = _ => new() { Retry = "" };
-        feed = client.Remote.Changes(Start).Record();
+        feed = client.Remote.ObserveChanges(Start).Record();
         world.Run(800);
         nodes[2].Answer = _ => CreateMark(6);
         world.Await(() => feed.Items.Count == 1, 300, "A feed finds the node that has room");
@@ -132,7 +132,7 @@ public sealed class ClientFeedTests
         world.Run(500);
         world.Check(feed.Error is null && early.Error is null, "A feed waits for room if it was served, or a node is missing");
         client.Process.Shortage = "no thread is left";
-        feed = client.Remote.Changes().Record();
+        feed = client.Remote.ObserveChanges().Record();
         world.Await(() => feed.Error.IsRejection(RejectionCause.TooManySubscribers), 0.1, "A process at its limit takes no subscriber");
     });
 }

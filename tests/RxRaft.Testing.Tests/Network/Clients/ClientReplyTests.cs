@@ -52,7 +52,7 @@ public sealed class ClientReplyTests
         remote.CheckClusterIdentity = identity => throw (identity == ScriptedNode.Identity ? foreign : new());
         world.Check(Ask(remote.ReadStateAsync(), ScriptedNode.CreateValue(1)) == foreign, "A check of the identity fails a call");
         node.Answer = request => request.Subscribe is null ? ScriptedNode.CreateValue(1) : FeedReplies.CreateMark(1);
-        var (values, feed) = (remote.States.Record(), remote.Changes().Record());
+        var (values, feed) = (remote.States.Record(), remote.ObserveChanges().Record());
         world.Await(() => values.Error == foreign && feed.Error == foreign, 20, "A check of the identity fails a subscription");
 
         node.Lines[0].Send([.. BitConverter.GetBytes(8_181L), 61, 0, 0, 0]);
@@ -127,7 +127,7 @@ public sealed class ClientReplyTests
         Recorder<Item> Read(Reply reply)
         {
             nodes[0].Answer = _ => reply;
-            var items = client.Remote.Changes().Record();
+            var items = client.Remote.ObserveChanges().Record();
             world.Run(30);
             return items;
         }
@@ -186,9 +186,9 @@ public sealed class ClientReplyTests
         nodes[1].Answer = _ => new() { ResetRequired = 1 };
         nodes[2].Answer = request => request.Subscribe.AcceptsReset ? null : new() { ResetRequired = 2 };
         nodes[1].Announce(1, 0);
-        var feed = client.Remote.Changes(FeedReplies.Start, allowReset: false).Record();
+        var feed = client.Remote.ObserveChanges(FeedReplies.Start, allowReset: false).Record();
         world.Await(() => feed.Error.Says("history"), 50, "The best node that offers a reset names its cause");
-        client.Remote.Changes(FeedReplies.Start).Record();
+        client.Remote.ObserveChanges(FeedReplies.Start).Record();
         world.Run(50);
         world.Check(nodes[2].Requests[^1].Subscribe.AcceptsReset, "The best node that offers a reset sends it");
         nodes[0].Answer = _ => null;
@@ -207,7 +207,7 @@ public sealed class ClientReplyTests
         nodes[1].Requests.Clear();
         var second = new CounterClient(world, 21, [2, 4]);
         world.Await(() => second.Node == 2, 1_100, "A new client waits for a majority of its addresses only for a second");
-        second.Remote.Changes().Record();
+        second.Remote.ObserveChanges().Record();
         world.Await(() => nodes[1].Requests.Count == 3, 1_000, "Only a reset waits for a missing node");
     });
 
@@ -215,7 +215,7 @@ public sealed class ClientReplyTests
     public void Each_new_problem_is_reported_while_subscriptions_wait() => Script.Play(world =>
     {
         var client = new CounterClient(world, 20, [1, 1]);
-        var feed = client.Remote.Changes().Record();
+        var feed = client.Remote.ObserveChanges().Record();
         world.Run(100);
         var node = new ScriptedNode(world, 1) { Rejection = Cause.NodeStarting };
         world.Await(() => client.Changes.Count == 2, 400, "Another problem is reported");

@@ -28,7 +28,7 @@ public sealed class SlowClientTests
         var cluster = new Cluster(world, 1) { StatePadding = 33_000 }.Start();
         var client = new CounterClient(world, 20, [1]);
         var feeds = Enumerable.Range(0, 12).Select(_ => new FeedAudit(cluster, client)).ToList();
-        var (first, second) = (client.Remote.Changes().Record(), client.Remote.Changes().Record());
+        var (first, second) = (client.Remote.ObserveChanges().Record(), client.Remote.ObserveChanges().Record());
         world.Run(300);
         world.Await(client.Propose(), 500, "A command completes");
         world.Await(() => feeds.All(feed => feed.IsCurrent), 500, "Feeds become current");

@@ -166,7 +166,7 @@ public sealed class ServedRequestTests
         long RunStream()
         {
             var start = -1L;
-            var results = remote.ProposeStream("import", applied =>
+            var results = remote.ProposeResumable("import", applied =>
             {
                 start = applied;
                 return Observable.Range(0, 3).Select(_ => new Padded(world.NextNumber()));

@@ -92,7 +92,7 @@ public abstract class ChurnCampaign
 
     private protected static SimulatedClusterOptions UseSmallSnapshots(SimulatedClusterOptions options) => options with
     {
-        Settings = options.Settings with
+        Protocol = options.Protocol with
         {
             Snapshots = new SnapshotPolicy { Entries = 8, Bytes = 2_000, TrailingEntries = 2 },
             Limits = new Limits { SnapshotChunkBytes = 60, MaxInflightChunks = 3 },

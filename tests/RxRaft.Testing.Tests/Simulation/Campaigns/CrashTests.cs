@@ -43,7 +43,7 @@ public sealed class CrashTests
                 store.RunForMilliseconds(random.NextBool(0.1) ? random.NextInt(150) : random.NextInt(13));
                 if (store.Cluster.Leader.Case is NodeId leader && random.NextBool(0.8)) store.Cluster.Crash(leader);
                 while (store.Cluster.RunningNodes.Count <= store.Cluster.Nodes.Count / 2) RestartRandomNode(store, random);
-                if (store.Cluster.Leaders.Count == 0) store.Cluster.RunUntil(cluster => cluster.Leader.IsSome, TimeSpan.FromSeconds(1));
+                if (store.Cluster.Leaders.Count == 0) store.Cluster.TryRunUntil(cluster => cluster.Leader.IsSome, TimeSpan.FromSeconds(1));
             }
 
             store.StartAndAwaitLeader();

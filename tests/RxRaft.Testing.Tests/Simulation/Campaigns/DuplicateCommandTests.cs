@@ -14,7 +14,7 @@ public sealed class DuplicateCommandTests
     [Fact]
     public void Duplicate_of_a_command_is_not_applied_after_its_session_expired()
     {
-        using var store = KeyValueCluster.StartWithLeader(SimulatedClusterOptions.Create(3, seed: 1) with { Settings = Settings });
+        using var store = KeyValueCluster.StartWithLeader(SimulatedClusterOptions.Create(3, seed: 1) with { Protocol = Settings });
         var (leader, followers) = (store.Leader, toSeq(store.Cluster.Nodes).Filter(node => node != store.Leader).Strict());
         var (client, other) = (followers[0], followers[1]);
         var lastForward = Option<RaftMessage>.None;
@@ -38,7 +38,7 @@ public sealed class DuplicateCommandTests
     }
 
     /// <summary>One session, a snapshot after every entry, and long election timeouts.</summary>
-    private static ProtocolSettings Settings => ProtocolSettings.Paper with
+    private static ProtocolOptions Settings => ProtocolOptions.Paper with
     {
         MinElectionTimeout = TimeSpan.FromSeconds(2),
         MaxElectionTimeout = TimeSpan.FromSeconds(3),

@@ -16,18 +16,18 @@ public sealed class StartTrafficTests
     /// <remarks>The lab allows ten heartbeats a second, and counts when it looks for the leader, after at most 550 ms.</remarks>
     [Fact]
     public void First_election_with_the_timing_of_the_lab_needs_at_most_30_RPCs() => AssertFewRpcs(
-        ProtocolSettings.Paper with { HeartbeatInterval = TimeSpan.FromMilliseconds(100) },
+        ProtocolOptions.Paper with { HeartbeatInterval = TimeSpan.FromMilliseconds(100) },
         cluster => cluster.RunFor(TimeSpan.FromMilliseconds(550)));
 
     [Fact]
     public void First_election_with_the_default_settings_needs_at_most_30_RPCs() =>
-        AssertFewRpcs(ProtocolSettings.Default, cluster => cluster.RunUntil(DoAllKnowALeader, TimeSpan.FromSeconds(10)));
+        AssertFewRpcs(ProtocolOptions.Default, cluster => cluster.TryRunUntil(DoAllKnowALeader, TimeSpan.FromSeconds(10)));
 
-    private static void AssertFewRpcs(ProtocolSettings settings, Action<SimulatedCluster> run) => Assert.All(Seeds, seed =>
+    private static void AssertFewRpcs(ProtocolOptions settings, Action<SimulatedCluster> run) => Assert.All(Seeds, seed =>
     {
         var options = SimulatedClusterOptions.Create(3, (ulong)seed).WithStateMachine(TextStateMachine.Instance);
         using var cluster = new SimulatedCluster(
-            options with { Origin = ClusterOrigin.Blank, Settings = settings }, new HistoricalScheduler());
+            options with { Origin = ClusterOrigin.Blank, Protocol = settings }, new HistoricalScheduler());
         var sent = new List<string>();
         cluster.Events.OfType<SimulationEvent.Sent>().Subscribe(send => sent.Add(send.Message.Name));
 

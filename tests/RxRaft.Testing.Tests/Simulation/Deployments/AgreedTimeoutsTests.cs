@@ -5,7 +5,7 @@ namespace RxRaft.Tests;
 /// <summary>Timeouts belong to the cluster, so leases do not overlap while they are changed node by node (§6.4.1).</summary>
 public sealed class AgreedTimeoutsTests
 {
-    private static readonly Timeouts Short = Timeouts.From(ProtocolSettings.Paper);
+    private static readonly Timeouts Short = Timeouts.From(ProtocolOptions.Paper);
     private static readonly Timeouts Long = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(2), TimeSpan.FromMilliseconds(100), 0.05);
 
     [Fact]
@@ -44,7 +44,7 @@ public sealed class AgreedTimeoutsTests
 
         store.Redeploy(S3, timeouts: Short);
 
-        Assert.False(store.Cluster.RunUntil(cluster => ((IClusterView)cluster).LeaseHolders.IsEmpty, TimeSpan.FromSeconds(3)));
+        Assert.False(store.Cluster.TryRunUntil(cluster => ((IClusterView)cluster).LeaseHolders.IsEmpty, TimeSpan.FromSeconds(3)));
         AssertInUse(store, Short);
     }
 
@@ -66,7 +66,7 @@ public sealed class AgreedTimeoutsTests
         }
 
         Assert.Equal(Short, store.GetIdentity(S2).Info.Timeouts);
-        Assert.False(store.Cluster.RunUntil(_ => store.Leader != S1, TimeSpan.FromMilliseconds(900)));
+        Assert.False(store.Cluster.TryRunUntil(_ => store.Leader != S1, TimeSpan.FromMilliseconds(900)));
         Assert.Equal("value", store.ReadValue(S2));
     }
 
@@ -131,7 +131,7 @@ public sealed class AgreedTimeoutsTests
     private static void AssertInUse(KeyValueCluster store, Timeouts timeouts) => Assert.All(store.Cluster.Nodes, node =>
     {
         var durable = store.Cluster.GetDurableState(node);
-        Assert.Equal(timeouts, Timeouts.From(store.Cluster.GetState(node).Settings));
+        Assert.Equal(timeouts, Timeouts.From(store.Cluster.GetState(node).Options));
         Assert.Equal(timeouts, durable.Log.Configuration.Metadata.Timeouts);
         Assert.Equal(timeouts.MinElectionTimeout, durable.Metadata!.PromisedTimeout);
     });

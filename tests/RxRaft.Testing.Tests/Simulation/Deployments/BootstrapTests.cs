@@ -49,7 +49,7 @@ public sealed class BootstrapTests
     public void Member_that_misses_the_first_configuration_gets_it_from_another_member()
     {
         using var store = CreateBlank(S1, S2, S3);
-        store.Cluster.RunUntil(cluster => !cluster.GetState(S1).IsBlank, TimeSpan.FromSeconds(1));
+        store.Cluster.TryRunUntil(cluster => !cluster.GetState(S1).IsBlank, TimeSpan.FromSeconds(1));
         store.Cluster.Crash(S3);
         store.Cluster.Await(store.Put(S2, "key", "value"));
         store.Cluster.Crash(S1);

@@ -213,8 +213,8 @@ public sealed class PreferredLeaderTests : IDisposable
     {
         store = new(SimulatedClusterOptions.Create(priorities.Length, seed: 1) with
         {
-            Settings = ProtocolSettings.Paper with { PreferredLeaderDelay = Second },
-            CustomizeSettings = (node, settings) => settings with { LeaderPriority = priorities[node.Value - 1] },
+            Protocol = ProtocolOptions.Paper with { PreferredLeaderDelay = Second },
+            CustomizeProtocol = (node, settings) => settings with { LeaderPriority = priorities[node.Value - 1] },
             Storage = StorageFaults.None with { CanFillUp = true },
             MaxClockDrift = 0,
             Step = (state, input) => losesTimeoutNow && input is Input.Receive { Message: RaftMessage.TimeoutNow }

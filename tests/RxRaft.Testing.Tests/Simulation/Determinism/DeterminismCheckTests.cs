@@ -137,7 +137,7 @@ public sealed class DeterminismCheckTests
     {
         var workload = new WorkloadDefinition<int, string, Guid>(new Machine<int, Guid>(0, (_, _) => (0, Guid.NewGuid())), (_, _, _) => "");
 
-        var result = new WorkloadSwarm<int, string, Guid>(isOn ? workload : workload with { ChecksDeterminism = false }).Run(1);
+        var result = new WorkloadSwarm<int, string, Guid>(isOn ? workload : workload with { CheckDeterminism = false }).Run(1);
 
         Assert.Equal(property, result.Failure.Single().Property);
     }

@@ -19,7 +19,7 @@ public sealed class DamagedSnapshotTests : IDisposable
         var options = SimulatedClusterOptions.Create(3, seed: 1).WithStateMachine(TextStateMachine.Instance) with
         {
             NewMembers = [S4],
-            Settings = ProtocolSettings.Paper with { Snapshots = new() { TrailingEntries = 0 } },
+            Protocol = ProtocolOptions.Paper with { Snapshots = new() { TrailingEntries = 0 } },
         };
         cluster = new SimulatedCluster(options, new HistoricalScheduler()).Start();
         cluster.Await(GetNode(new(1)).ProposeAsync("a"));

@@ -6,7 +6,7 @@ public sealed class FullDiskTests : IDisposable
     private readonly KeyValueCluster store = KeyValueCluster.StartWithLeader(SimulatedClusterOptions.Create(3, seed: 1) with
     {
         Storage  = StorageFaults.None with { CanFillUp = true },
-        Settings = ProtocolSettings.Paper with { Snapshots = new() { Entries = 8, TrailingEntries = 0 } },
+        Protocol = ProtocolOptions.Paper with { Snapshots = new() { Entries = 8, TrailingEntries = 0 } },
     });
 
     public void Dispose() => store.Dispose();

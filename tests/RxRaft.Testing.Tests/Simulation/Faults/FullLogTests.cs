@@ -21,12 +21,12 @@ public sealed class FullLogTests : IDisposable
         var options = SimulatedClusterOptions.Create(3, seed: 1).WithStateMachine(new Counter()) with
         {
             NewMembers = [S4],
-            ChecksDeterminism = false,
-            Settings = ProtocolSettings.Paper with { Snapshots = new() { Entries = 20, TrailingEntries = 5, MaxLogBytes = Limit } },
+            CheckDeterminism = false,
+            Protocol = ProtocolOptions.Paper with { Snapshots = new() { Entries = 20, TrailingEntries = 5, MaxLogBytes = Limit } },
         };
         cluster = new(options, new HistoricalScheduler());
         foreach (var (node, program) in programs) cluster.SetStateMachine(node, program);
-        Assert.True(cluster.Start().RunUntil(current => current.Leader.IsSome, TimeSpan.FromSeconds(5)));
+        Assert.True(cluster.Start().TryRunUntil(current => current.Leader.IsSome, TimeSpan.FromSeconds(5)));
         leader = cluster.Leader.Single();
         var followers = options.Configuration.Members.Where(node => node != leader).ToList();
         (follower, other) = (followers[0], followers[1]);
@@ -111,7 +111,7 @@ public sealed class FullLogTests : IDisposable
         for (var i = 0; i < count; i++)
         {
             var command = cluster.GetNode<int, int, int>(node).ProposeAsync(1);
-            Assert.True(cluster.RunUntil(_ => command.IsCompleted, maxTime), $"command {i}");
+            Assert.True(cluster.TryRunUntil(_ => command.IsCompleted, maxTime), $"command {i}");
             Assert.All(cluster.RunningNodes.Select(id => cluster.GetState(id).Log),
                 log => Assert.InRange(log.Size - log.GetSizeUpTo(log.Base.Index), 0, 1.3 * Limit));
             if (command.Exception?.InnerException is RaftRequestException failure) return (RequestOutcome.Rejected)failure.Outcome;

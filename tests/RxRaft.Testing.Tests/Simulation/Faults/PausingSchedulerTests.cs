@@ -15,7 +15,7 @@ public sealed class PausingSchedulerTests
     {
         using var cluster = new SimulatedCluster(SimulatedClusterOptions.Create(3, seed: 1), new TestScheduler());
         cluster.Start();
-        Assert.True(cluster.RunUntil(current => current.Leader.IsSome, TimeSpan.FromSeconds(2)));
+        cluster.RunUntil(current => current.Leader.IsSome, TimeSpan.FromSeconds(2));
         cluster.RunFor(TimeSpan.FromMilliseconds(200));
         var oldLeader = cluster.Leader.IfNone(S1);
         var oldTerm = cluster.GetState(oldLeader).CurrentTerm;
@@ -45,6 +45,6 @@ public sealed class PausingSchedulerTests
 
         cluster.Crash(S1);
         cluster.Restart(S1);
-        Assert.True(cluster.RunUntil(current => current.Leader.IsSome, TimeSpan.FromSeconds(1)));
+        cluster.RunUntil(current => current.Leader.IsSome, TimeSpan.FromSeconds(1));
     }
 }

@@ -38,7 +38,7 @@ public sealed class RefusedConnectionTests
 
         store.Cluster.Crash(store.Leader);
 
-        Assert.False(store.Cluster.RunUntil(cluster => cluster.Leader.IsSome, FromMilliseconds(700)));
+        Assert.False(store.Cluster.TryRunUntil(cluster => cluster.Leader.IsSome, FromMilliseconds(700)));
     }
 
     [Theory]
@@ -54,7 +54,7 @@ public sealed class RefusedConnectionTests
 
         cluster.Network.RefuseConnection(cluster.RunningNodes[1 - first], old);
 
-        Assert.True(cluster.RunUntil(current => current.Leader.IsSome, FromMilliseconds(15)));
+        cluster.RunUntil(current => current.Leader.IsSome, FromMilliseconds(15));
     }
 
     [Fact]
@@ -130,7 +130,7 @@ public sealed class RefusedConnectionTests
     {
         var store = KeyValueCluster.StartWithLeader(SimulatedClusterOptions.Create(nodes, seed) with
         {
-            Settings = new(FromSeconds(1), FromSeconds(2), FromMilliseconds(200), 0.05, Seed: null) { LeaseReads = leaseReads },
+            Protocol = new(FromSeconds(1), FromSeconds(2), FromMilliseconds(200), 0.05, Seed: null) { UseLeaseReads = leaseReads },
             Step = step ?? Raft.Step,
         });
         store.Cluster.Await(store.Put(store.Leader, "key", "old"));

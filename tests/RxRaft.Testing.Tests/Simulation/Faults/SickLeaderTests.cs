@@ -18,12 +18,12 @@ public sealed class SickLeaderTests : IDisposable
     {
         var options = SimulatedClusterOptions.Create(3, seed: 1).WithStateMachine(TextStateMachine.Instance) with
         {
-            Settings = ProtocolSettings.Default with { PreferredLeaderDelay = Seconds(3) },
-            CustomizeSettings = (node, settings) => settings with { LeaderPriority = node == S1 ? 2 : 1 },
+            Protocol = ProtocolOptions.Default with { PreferredLeaderDelay = Seconds(3) },
+            CustomizeProtocol = (node, settings) => settings with { LeaderPriority = node == S1 ? 2 : 1 },
             Storage = StorageFaults.None with { CanFillUp = true },
         };
         cluster = new SimulatedCluster(options, new HistoricalScheduler()).Start();
-        Assert.True(cluster.RunUntil(_ => cluster.Leader.Is(S1), Seconds(20)));
+        cluster.RunUntil(_ => cluster.Leader.Is(S1), Seconds(20));
         ProposeFor(S2, seconds: 1);
         cluster.Events.OfType<SimulationEvent.Stepped>()
             .SelectMany(step => step.Transition.Reasons.OfType<Reason.ElectionWon>().Select(_ => step.Transition.State.Self))

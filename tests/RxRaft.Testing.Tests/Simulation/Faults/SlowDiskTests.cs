@@ -51,7 +51,7 @@ public sealed class SlowDiskTests
 
         cluster.Crash(cluster.Leader.Single());
 
-        Assert.True(cluster.RunUntil(HasLease, Seconds(60)));
+        cluster.RunUntil(HasLease, Seconds(60));
         Assert.Null(cluster.Await(GetNode(cluster, GetFollower(cluster)).ProposeAsync("a")));
     }
 
@@ -65,7 +65,7 @@ public sealed class SlowDiskTests
         cluster.Restart(S1);
         cluster.Restart(S2);
 
-        Assert.True(cluster.RunUntil(HasLease, Seconds(60)));
+        cluster.RunUntil(HasLease, Seconds(60));
     }
 
     [Fact]
@@ -76,7 +76,7 @@ public sealed class SlowDiskTests
 
         foreach (var node in new[] { S1, S2, S3 }) cluster.Restart(node);
 
-        Assert.True(cluster.RunUntil(HasLease, Seconds(60)));
+        cluster.RunUntil(HasLease, Seconds(60));
     }
 
     [Fact]
@@ -85,7 +85,7 @@ public sealed class SlowDiskTests
         using var cluster = Create(options: options => options with { Origin = ClusterOrigin.Blank });
         SlowDown(cluster, 3, cluster.Nodes);
 
-        Assert.True(cluster.Start().RunUntil(HasLease, Seconds(90)));
+        Assert.True(cluster.Start().TryRunUntil(HasLease, Seconds(90)));
     }
 
     [Fact]
@@ -131,10 +131,10 @@ public sealed class SlowDiskTests
     {
         using var cluster = Create(seed, options => options with
         {
-            CustomizeSettings = (node, settings) => settings with { LeaderPriority = node == S1 ? 0 : 1 },
+            CustomizeProtocol = (node, settings) => settings with { LeaderPriority = node == S1 ? 0 : 1 },
         });
         SlowDown(cluster, seconds, [S2, S3]);
-        Assert.True(cluster.Start().RunUntil(HasLease, Seconds(60)));
+        Assert.True(cluster.Start().TryRunUntil(HasLease, Seconds(60)));
 
         ProposeFor(cluster, S1, seconds: 60, interval: 1);
         var term = cluster.GetState(S1).CurrentTerm;
@@ -177,7 +177,7 @@ public sealed class SlowDiskTests
         foreach (var node in cluster.Nodes)
         {
             cluster.Crash(node);
-            cluster.SetTimeouts(node, Timeouts.From(ProtocolSettings.Default.WithElectionTimeout(Seconds(13))));
+            cluster.SetTimeouts(node, Timeouts.From(ProtocolOptions.Default.WithElectionTimeout(Seconds(13))));
             cluster.Restart(node);
             cluster.RunFor(Seconds(40));
         }
@@ -236,7 +236,7 @@ public sealed class SlowDiskTests
     {
         var defaults = SimulatedClusterOptions.Create(3, seed).WithStateMachine(TextStateMachine.Instance) with
         {
-            Settings = ProtocolSettings.Default,
+            Protocol = ProtocolOptions.Default,
             CustomizeNode = node => node with { RequestTimeout = Seconds(30) },
         };
         return new(options?.Invoke(defaults) ?? defaults, new HistoricalScheduler());
@@ -245,7 +245,7 @@ public sealed class SlowDiskTests
     private static SimulatedCluster Start(ulong seed = 1, Func<SimulatedClusterOptions, SimulatedClusterOptions>? options = null)
     {
         var cluster = Create(seed, options).Start();
-        Assert.True(cluster.RunUntil(HasLease, Seconds(10)));
+        cluster.RunUntil(HasLease, Seconds(10));
         cluster.RunFor(Seconds(1));
         return cluster;
     }

@@ -20,7 +20,7 @@ public sealed class StalledStateMachineTests : IDisposable
     {
         store = KeyValueCluster.StartWithLeader(SimulatedClusterOptions.Create(3, seed: 1) with
         {
-            Settings = ProtocolSettings.Paper with
+            Protocol = ProtocolOptions.Paper with
             {
                 MinElectionTimeout = TimeSpan.FromSeconds(1),
                 MaxElectionTimeout = TimeSpan.FromSeconds(2),

@@ -10,8 +10,8 @@ namespace RxRaft.Tests;
 public sealed class SteadyTrafficTests
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250), Forever = TimeSpan.FromHours(1);
-    private static readonly ProtocolSettings ShortLivedKeys =
-        ProtocolSettings.Default with { IdempotencyKeyLifetime = TimeSpan.FromSeconds(10) };
+    private static readonly ProtocolOptions ShortLivedKeys =
+        ProtocolOptions.Default with { IdempotencyKeyLifetime = TimeSpan.FromSeconds(10) };
 
     [Theory]
     [InlineData(AlarmKind.IdentityRejected, 3)]
@@ -27,7 +27,7 @@ public sealed class SteadyTrafficTests
     [Trait(Category.Name, Category.Slow)]
     public void Alarm_of_a_follower_comes_in_time_and_stays(AlarmKind kind, int seconds)
     {
-        using var cluster = Start(ProtocolSettings.Default with
+        using var cluster = Start(ProtocolOptions.Default with
         {
             Snapshots = new() { Entries = 20, TrailingEntries = 0 },
             StateCheckInterval = TimeSpan.FromSeconds(5),
@@ -44,7 +44,7 @@ public sealed class SteadyTrafficTests
     [Fact]
     public void Leader_with_priority_0_keeps_its_alarm()
     {
-        using var cluster = Start(ProtocolSettings.Default, getPriority: node => node == S1 ? 1 : 0);
+        using var cluster = Start(ProtocolOptions.Default, getPriority: node => node == S1 ? 1 : 0);
 
         cluster.Crash(S1);
         RunTraffic(cluster, seconds: 15);
@@ -55,7 +55,7 @@ public sealed class SteadyTrafficTests
     [Fact]
     public void Damaged_snapshot_is_reported_and_replaced()
     {
-        using var cluster = Start(ProtocolSettings.Default);
+        using var cluster = Start(ProtocolOptions.Default);
         _ = cluster[S1].TakeSnapshotAsync();
         RunTraffic(cluster, seconds: 1);
         var alarms = new List<Alarm>();
@@ -146,7 +146,7 @@ public sealed class SteadyTrafficTests
     public void Learner_beyond_MaxPromotionLag_becomes_a_voter_if_it_keeps_up(int writeMilliseconds, bool joinsByItself, bool isPromoted)
     {
         var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithStateMachine(new Counter(count => count + 1));
-        options = options with { NewMembers = [S4], Settings = options.Settings with { Limits = new() { MaxPromotionLag = 1 } } };
+        options = options with { NewMembers = [S4], Protocol = options.Protocol with { Limits = new() { MaxPromotionLag = 1 } } };
         using var cluster = new SimulatedCluster(options, new HistoricalScheduler()).Start();
         cluster.RunFor(TimeSpan.FromSeconds(1));
         var leader = cluster.GetNode<int, int, int>(cluster.Leader.Single());
@@ -185,20 +185,20 @@ public sealed class SteadyTrafficTests
     /// <summary>Starts a single node whose state machine hangs, after it has opened its session.</summary>
     private static SimulatedCluster StartStalled(Limits limits)
     {
-        var cluster = Start(ProtocolSettings.Default with { Limits = limits }, nodes: 1);
+        var cluster = Start(ProtocolOptions.Default with { Limits = limits }, nodes: 1);
         RunTraffic(cluster, seconds: 1);
         cluster.FreezeStateMachine(S1, Forever);
         return cluster;
     }
 
-    private static SimulatedCluster Start(ProtocolSettings settings, int nodes = 3, Func<NodeId, int>? getPriority = null)
+    private static SimulatedCluster Start(ProtocolOptions settings, int nodes = 3, Func<NodeId, int>? getPriority = null)
     {
         var options = SimulatedClusterOptions.Create(nodes, seed: 1) with
         {
-            Settings = settings,
-            CustomizeSettings = (node, own) => getPriority is null ? own : own with { LeaderPriority = getPriority(node) },
+            Protocol = settings,
+            CustomizeProtocol = (node, own) => getPriority is null ? own : own with { LeaderPriority = getPriority(node) },
             Storage = StorageFaults.None with { CanFillUp = true },
-            ChecksDeterminism = false,
+            CheckDeterminism = false,
             CustomizeNode = node => node with { RequestTimeout = RequestTimeouts.Default },
         };
         var cluster = new SimulatedCluster(options.WithStateMachine(new Counter(count => count + 1)), new HistoricalScheduler()).Start();

@@ -11,9 +11,9 @@ namespace RxRaft.Tests;
 public sealed class FeedTests : IDisposable
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
-    private static readonly ProtocolSettings SmallWindow = ProtocolSettings.Paper with { Limits = new() { MaxFeedCommands = 3 } };
+    private static readonly ProtocolOptions SmallWindow = ProtocolOptions.Paper with { Limits = new() { MaxFeedCommands = 3 } };
 
-    private SimulatedCluster cluster = Start(ProtocolSettings.Paper);
+    private SimulatedCluster cluster = Start(ProtocolOptions.Paper);
 
     private NodeId Leader => cluster.Leader.Single();
 
@@ -38,7 +38,7 @@ public sealed class FeedTests : IDisposable
         using var blank = Accounts.Start(new Sum());
         var node = blank.GetNode<long, int, long>(blank.Nodes[0]);
         var items = new List<Item>();
-        node.Changes().Subscribe(items.Add);
+        node.ObserveChanges().Subscribe(items.Add);
 
         blank.Await(node.ProposeAsync(7));
 
@@ -106,7 +106,7 @@ public sealed class FeedTests : IDisposable
     [Fact]
     public void Window_is_limited_by_bytes_too()
     {
-        Replace(ProtocolSettings.Paper with { Limits = new() { MaxFeedBytes = 9 + 2 * CommandRing<long>.SlotBytes } });
+        Replace(ProtocolOptions.Paper with { Limits = new() { MaxFeedBytes = 9 + 2 * CommandRing<long>.SlotBytes } });
         var all = Subscribe(Leader);
         Propose(1_000, 2_000, 3_000);
 
@@ -122,7 +122,7 @@ public sealed class FeedTests : IDisposable
         Propose(1, 2, 3, 4);
 
         Exception? error = null;
-        GetNode(Leader).Changes(start, allowReset: false).Subscribe(item => Assert.Fail($"{item}"), failure => error = failure);
+        GetNode(Leader).ObserveChanges(start, allowReset: false).Subscribe(item => Assert.Fail($"{item}"), failure => error = failure);
 
         var rejected = Assert.IsType<RequestOutcome.Rejected>(Assert.IsType<RaftRequestException>(error).Outcome);
         Assert.Equal(RejectionCause.ResetRequired, rejected.Cause);
@@ -211,7 +211,7 @@ public sealed class FeedTests : IDisposable
         var lost = Subscribe(Leader);
         Propose(2, 3, 4, 5);
         cluster.Dispose();      // the checks of one simulation would not allow this loss
-        cluster = Start(ProtocolSettings.Paper, backups);
+        cluster = Start(ProtocolOptions.Paper, backups);
         Propose([.. Enumerable.Repeat(100, laterCommands)]);
 
         var items = Subscribe(Leader, lost[^1].Position);
@@ -322,7 +322,7 @@ public sealed class FeedTests : IDisposable
     {
         var reads = 0;
         cluster.StartingEffects.Subscribe(started => reads += started.Effect is Effect.ServeReads ? 1 : 0);
-        var subscriptions = Enumerable.Range(0, 10).Select(_ => GetNode(Follower).Changes().Subscribe(_ => { })).ToList();
+        var subscriptions = Enumerable.Range(0, 10).Select(_ => GetNode(Follower).ObserveChanges().Subscribe(_ => { })).ToList();
         cluster.RunFor(1.5 * Second);
 
         subscriptions.ForEach(subscription => subscription.Dispose());
@@ -334,15 +334,15 @@ public sealed class FeedTests : IDisposable
     [Fact]
     public void Subscribers_that_come_and_go_steadily_neither_use_up_nor_raise_the_limit()
     {
-        Replace(ProtocolSettings.Paper with { Limits = new() { MaxFeedSubscribers = 1 } });
+        Replace(ProtocolOptions.Paper with { Limits = new() { MaxFeedSubscribers = 1 } });
         var refused = 0;
         for (var round = 1; round <= 30; round++)
         {
-            GetNode(Leader).Changes().Subscribe(_ => { }).Dispose();
+            GetNode(Leader).ObserveChanges().Subscribe(_ => { }).Dispose();
             var items = new List<Item>();
-            using var admitted = GetNode(Leader).Changes().Subscribe(items.Add);
+            using var admitted = GetNode(Leader).ObserveChanges().Subscribe(items.Add);
             Propose(1);
-            using var extra = GetNode(Leader).Changes().Subscribe(_ => { }, _ => refused++);
+            using var extra = GetNode(Leader).ObserveChanges().Subscribe(_ => { }, _ => refused++);
             Propose(1);
 
             Assert.Equal($"Start {2 * round - 2}, +1={2 * round - 1}, +1={2 * round}", Describe(items));
@@ -353,13 +353,13 @@ public sealed class FeedTests : IDisposable
     [Fact]
     public void Subscriber_above_the_limit_is_refused_until_another_has_left()
     {
-        Replace(ProtocolSettings.Paper with { Limits = new() { MaxFeedSubscribers = 2 } });
+        Replace(ProtocolOptions.Paper with { Limits = new() { MaxFeedSubscribers = 2 } });
         var staying = Subscribe(Leader);
-        var leaving = GetNode(Leader).Changes().Subscribe(_ => { });
+        var leaving = GetNode(Leader).ObserveChanges().Subscribe(_ => { });
         Propose(1);
 
         Exception? error = null;
-        GetNode(Leader).Changes().Subscribe(_ => { }, failure => error = failure);
+        GetNode(Leader).ObserveChanges().Subscribe(_ => { }, failure => error = failure);
         leaving.Dispose();
         var next = Subscribe(Leader);
         Propose(2);
@@ -379,10 +379,10 @@ public sealed class FeedTests : IDisposable
     public void Position_is_read_back_from_its_text(string? text, bool isValid) =>
         Assert.Equal(isValid ? text : null, FeedPosition.TryParse(text, out var position) ? position.ToString() : null);
 
-    private static SimulatedCluster Start(ProtocolSettings settings, Dictionary<NodeId, StorageBackup>? backups = null)
+    private static SimulatedCluster Start(ProtocolOptions settings, Dictionary<NodeId, StorageBackup>? backups = null)
     {
         var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithStateMachine(new Sum());
-        var started = new SimulatedCluster(options with { Settings = settings, ChecksDeterminism = false }, new HistoricalScheduler());
+        var started = new SimulatedCluster(options with { Protocol = settings, CheckDeterminism = false }, new HistoricalScheduler());
         foreach (var (node, backup) in backups ?? []) started.RestoreStorage(node, backup);
         started.Start().RunFor(Second);
         return started;
@@ -394,7 +394,7 @@ public sealed class FeedTests : IDisposable
 
     private static string Describe(Item.Reset reset) => $"{reset.Cause} {reset.State}";
 
-    private void Replace(ProtocolSettings settings)
+    private void Replace(ProtocolOptions settings)
     {
         cluster.Dispose();
         cluster = Start(settings);
@@ -410,7 +410,7 @@ public sealed class FeedTests : IDisposable
     private List<Item> Subscribe(NodeId node, FeedPosition? after = null)
     {
         var items = new List<Item>();
-        GetNode(node).Changes(after).Subscribe(items.Add);
+        GetNode(node).ObserveChanges(after).Subscribe(items.Add);
         return items;
     }
 

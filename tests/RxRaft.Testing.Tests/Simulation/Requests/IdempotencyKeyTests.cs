@@ -57,7 +57,7 @@ public sealed class IdempotencyKeyTests
     {
         var settings = Accounts.FrequentSnapshots with { IdempotencyKeyLifetime = TimeSpan.FromMilliseconds(60) };
         using var cluster = Accounts.Start(new OldAccount(), settings);
-        cluster.RunUntil(current => current.Leader.IsSome, TimeSpan.FromSeconds(5));
+        cluster.TryRunUntil(current => current.Leader.IsSome, TimeSpan.FromSeconds(5));
         var leader = (NodeId)cluster.Leader;
         var follower = leader == S1 ? S2 : S1;
         cluster.Await(Deposit(cluster, follower, "key"));
@@ -74,7 +74,7 @@ public sealed class IdempotencyKeyTests
     {
         var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithStateMachine(new OldAccount()) with
         {
-            CustomizeSettings = (node, settings) => node == S2 ? ShortLived : settings,
+            CustomizeProtocol = (node, settings) => node == S2 ? ShortLived : settings,
         };
         using var cluster = new SimulatedCluster(options, new HistoricalScheduler()).Start();
         cluster.Await(Deposit(cluster, S2, "key"));
@@ -132,7 +132,7 @@ public sealed class IdempotencyKeyTests
         }
     }
 
-    private static ProtocolSettings ShortLived => Accounts.FrequentSnapshots with { IdempotencyKeyLifetime = TimeSpan.FromSeconds(10) };
+    private static ProtocolOptions ShortLived => Accounts.FrequentSnapshots with { IdempotencyKeyLifetime = TimeSpan.FromSeconds(10) };
 
     private static Task<long> Deposit(SimulatedCluster cluster, NodeId node, string key, long amount = 1) =>
         cluster.Old(node).ProposeAsync(new OldAccount.Deposit(amount), key);

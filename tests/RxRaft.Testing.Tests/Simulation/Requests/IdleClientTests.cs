@@ -56,7 +56,7 @@ public sealed class IdleClientTests : IDisposable
     public void Idle_stream_continues_in_order_even_if_its_first_message_is_lost()
     {
         var (commands, balances) = (new Subject<OldAccount.Command>(), new List<long>());
-        using var stream = commands.ProposeTo(cluster.Old(follower)).Subscribe(balances.Add);
+        using var stream = cluster.Old(follower).ProposeInOrder(commands).Subscribe(balances.Add);
         commands.OnNext(new OldAccount.Deposit(1_000));
         KeepLeaderBusy();
 

@@ -15,8 +15,8 @@ public sealed class KeyMemoryTests : IDisposable
     public KeyMemoryTests()
     {
         var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithStateMachine(new Reports());
-        var settings = options.Settings with { IdempotencyKeyLifetime = Lifetime, Limits = new() { MaxIdempotencyBytes = 1 << 20 } };
-        cluster = new SimulatedCluster(options with { Settings = settings }, new HistoricalScheduler()).Start();
+        var settings = options.Protocol with { IdempotencyKeyLifetime = Lifetime, Limits = new() { MaxIdempotencyBytes = 1 << 20 } };
+        cluster = new SimulatedCluster(options with { Protocol = settings }, new HistoricalScheduler()).Start();
     }
 
     public void Dispose() => cluster.Dispose();
@@ -86,8 +86,8 @@ public sealed class KeyMemoryTests : IDisposable
             InitialConfiguration = members,
             Transport = new InMemoryNetwork(members).Connect(Node),
             Storage = new InMemoryStorage(),
-            Settings = ProtocolSettings.Default with { Limits = new() { MaxIdempotencyBytes = 1 << 20 } },
-            ChecksDeterminism = false,
+            Protocol = ProtocolOptions.Default with { Limits = new() { MaxIdempotencyBytes = 1 << 20 } },
+            CheckDeterminism = false,
         }, new Mailbox());
 
         for (var key = 0; key < 10; key++)

@@ -86,12 +86,12 @@ public sealed class StoredResultTests : IDisposable
         cluster.Await(Node(S1).ProposeAsync("ordinary"));
         var leader = cluster.Leader.Single();
         var follower = cluster.Nodes.First(node => node != leader);
-        cluster.Await(Observable.Return("ordinary").ProposeTo(Node(follower)).ToTask());        // opens the session
+        cluster.Await(Node(follower).ProposeInOrder(Observable.Return("ordinary")).ToTask());        // opens the session
 
         // The follower forwards the commands, but learns of them only from a snapshot.
         cluster.Network.CutLink(leader, follower);
         var results = new List<int>();
-        var stream = Seq("ordinary", "NaN", "ordinary").ToObservable().ProposeTo(Node(follower)).Do(share => results.Add(share.Count));
+        var stream = Node(follower).ProposeInOrder(Seq("ordinary", "NaN", "ordinary").ToObservable()).Do(share => results.Add(share.Count));
         var ended = stream.ToTask();
         cluster.RunFor(TimeSpan.FromMilliseconds(30));
         cluster.Await(cluster[leader].TakeSnapshotAsync());
@@ -110,12 +110,12 @@ public sealed class StoredResultTests : IDisposable
     {
         var options = SimulatedClusterOptions.Create(3, seed: 1).WithStateMachine(new Counter<Share>(CreateShare)) with
         {
-            Settings = ProtocolSettings.Paper with
+            Protocol = ProtocolOptions.Paper with
             {
                 Snapshots = new() { MaxVerifiedBytes = maxVerifiedBytes, TrailingEntries = trailingEntries },
                 StateCheckInterval = TimeSpan.FromMilliseconds(700),
             },
-            ChecksDeterminism = false,      // it would enumerate the endless result
+            CheckDeterminism = false,      // it would enumerate the endless result
         };
         cluster = new SimulatedCluster(options, new HistoricalScheduler()).Start();
         cluster.Events.OfType<SimulationEvent.Stepped>().SelectMany(step => step.Transition.Reasons).OfType<Reason.ResultsDropped>()

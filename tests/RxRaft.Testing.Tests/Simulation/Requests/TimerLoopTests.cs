@@ -17,7 +17,7 @@ public sealed class TimerLoopTests : IDisposable
 
     public TimerLoopTests()
     {
-        var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithStateMachine(new Jobs()) with { ChecksDeterminism = false };
+        var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithStateMachine(new Jobs()) with { CheckDeterminism = false };
         cluster = new SimulatedCluster(options, new HistoricalScheduler(Noon)).Start();
         cluster.RunFor(Second);
         cluster.Network.Faults = NetworkFaults.None with { MinLatency = 0.01 * Second, MaxLatency = 0.01 * Second };
@@ -37,9 +37,9 @@ public sealed class TimerLoopTests : IDisposable
     public void Leader_that_is_cut_off_with_a_pending_timer_loses_its_alarm()
     {
         Propose(new(Clock.Elapsed, Id: 1, Add: 1, Repeats: Endless));
-        Assert.True(cluster.RunUntil(_ => Alarms.Any(), 10 * Second));
+        cluster.RunUntil(_ => Alarms.Any(), 10 * Second);
         var (former, lastIndex) = (Leader, Leader.State.Log.LastIndex);
-        Assert.True(cluster.RunUntil(_ => former.State.Log.LastIndex > lastIndex, 2 * Second));
+        cluster.RunUntil(_ => former.State.Log.LastIndex > lastIndex, 2 * Second);
 
         cluster.Network.IsolateNode(former.Id);
         cluster.RunFor(5 * Second);
@@ -145,7 +145,7 @@ public sealed class TimerLoopTests : IDisposable
         Propose(new(Clock.Elapsed, Id: 1, Add: 1, Repeats: Endless));
         Propose(new(Clock.Elapsed, Ordinary, Add: 200, Spacing: 0.1 * Second));
         cluster.RunFor(7 * Second);
-        Assert.False(cluster.RunUntil(_ => !Alarms.Any(), 6 * Second));
+        Assert.False(cluster.TryRunUntil(_ => !Alarms.Any(), 6 * Second));
 
         Propose(new(Clock.Elapsed, Id: 1, Cancels: true));
         cluster.RunFor(5.5 * Second);

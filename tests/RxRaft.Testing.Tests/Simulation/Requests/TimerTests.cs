@@ -16,7 +16,7 @@ public sealed class TimerTests : IDisposable
 
     public TimerTests()
     {
-        var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithStateMachine(stateMachine) with { ChecksDeterminism = false };
+        var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithStateMachine(stateMachine) with { CheckDeterminism = false };
         cluster = new SimulatedCluster(options, new HistoricalScheduler(Noon)).Start();
         cluster.RunFor(Second);
     }
@@ -46,7 +46,7 @@ public sealed class TimerTests : IDisposable
     [Fact]
     public void Leader_with_priority_0_fires_timers()
     {
-        var options = cluster.Options with { Settings = ProtocolSettings.Paper with { LeaderPriority = 0 } };
+        var options = cluster.Options with { Protocol = ProtocolOptions.Paper with { LeaderPriority = 0 } };
         using var other = new SimulatedCluster(options, new HistoricalScheduler(Noon)).Start();
         var node = other.GetNode<Book, Command, int>(new(1));
         _ = node.ProposeAsync(new(Add: 1, After: Second));
@@ -103,7 +103,7 @@ public sealed class TimerTests : IDisposable
         for (var i = 0; i < 40; i++)
         {
             RestartAll(outage: TimeSpan.Zero);
-            cluster.RunUntil(_ => cluster.Leader.IsSome, 10 * Second);
+            cluster.TryRunUntil(_ => cluster.Leader.IsSome, 10 * Second);
             cluster.RunFor(0.2 * Second);
         }
 
@@ -117,7 +117,7 @@ public sealed class TimerTests : IDisposable
         Propose(new(Add: 2, On: Noon + 5 * Second));
 
         RestartAll(outage: TimeSpan.FromHours(1));
-        Assert.False(cluster.RunUntil(_ => Alarms.Any(), Second));
+        Assert.False(cluster.TryRunUntil(_ => Alarms.Any(), Second));
 
         Assert.Equal(2, Assert.Single(State.Fired).Id);
         Assert.InRange(State.LastWallClock, Noon.AddHours(1), Noon.AddHours(1) + 3 * Second);
@@ -251,7 +251,7 @@ public sealed class TimerTests : IDisposable
     [Fact]
     public void Timer_whose_command_works_only_before_it_is_serialized_backs_off_too()
     {
-        var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithStateMachine(new Jobs()) with { ChecksDeterminism = false };
+        var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithStateMachine(new Jobs()) with { CheckDeterminism = false };
         using var jobs = new SimulatedCluster(options, new HistoricalScheduler(Noon)).Start();
 
         jobs.RunFor(8 * Second);

@@ -53,7 +53,7 @@ public sealed class WallClockTests : IDisposable
         cluster.SetWallClockOffset(new(1), TimeSpan.FromHours(-2));
         cluster.Restart(new(1));
         cluster.Restart(new(2));
-        cluster.RunUntil(_ => cluster.Leader.IsSome, 5 * Second);
+        cluster.TryRunUntil(_ => cluster.Leader.IsSome, 5 * Second);
 
         cluster.Schedule(0.1 * Second, () => cluster.Restart(new(3)));
 

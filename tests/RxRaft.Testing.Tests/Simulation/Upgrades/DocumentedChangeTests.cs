@@ -85,7 +85,7 @@ public sealed class DocumentedChangeTests
             var options = SimulatedClusterOptions.Create(3, seed: 1) with
             {
                 NewMembers = [.. Enumerable.Range(4, 12).Select(id => new NodeId((ulong)id))],
-                Settings = ProtocolSettings.Paper with { Snapshots = snapshots, StateCheckInterval = CheckInterval },
+                Protocol = ProtocolOptions.Paper with { Snapshots = snapshots, StateCheckInterval = CheckInterval },
             };
             cluster = new(options, new HistoricalScheduler());
             cluster.Events.OfType<SimulationEvent.Stepped>().SelectMany(step => step.Transition.Reasons).OfType<Reason.AlarmRaised>()
@@ -136,7 +136,7 @@ public sealed class DocumentedChangeTests
         }
 
         public void WaitForSnapshotsAt(int level) => Assert.True(
-            cluster.RunUntil(_ => Voters.All(node => cluster[node].Status.SnapshotFeatureLevel == level), TimeSpan.FromSeconds(5)),
+            cluster.TryRunUntil(_ => Voters.All(node => cluster[node].Status.SnapshotFeatureLevel == level), TimeSpan.FromSeconds(5)),
             $"no snapshots at level {level}");
 
         public void WaitForComparison() => cluster.RunFor(1.5 * CheckInterval);

@@ -220,7 +220,7 @@ public sealed class FeatureLevelTests
 
     private static Task<long> Reset(SimulatedCluster cluster, NodeId node) => cluster.New(node).ProposeAsync(new NewAccount.Reset());
 
-    private static SimulatedCluster StartOld(ProtocolSettings? settings = null)
+    private static SimulatedCluster StartOld(ProtocolOptions? settings = null)
     {
         var cluster = Accounts.Start(new OldAccount(), settings);
         cluster.Await(cluster.Old(S1).ProposeAsync(new OldAccount.Deposit(10)));
@@ -232,7 +232,7 @@ public sealed class FeatureLevelTests
         var cluster = StartOld();
         cluster.Deploy(new NewAccount(), S1, S3);
         cluster.Redeploy(S2, () => cluster.SetStateMachine(S2, new NewAccount()));
-        cluster.RunUntil(_ => cluster.GetDurableState(S2).Log.Configuration.Metadata.FeatureLevel == 2, TimeSpan.FromSeconds(5));
+        cluster.TryRunUntil(_ => cluster.GetDurableState(S2).Log.Configuration.Metadata.FeatureLevel == 2, TimeSpan.FromSeconds(5));
         return cluster;
     }
 

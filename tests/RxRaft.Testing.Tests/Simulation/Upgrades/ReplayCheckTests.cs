@@ -83,7 +83,7 @@ public sealed class ReplayCheckTests : IDisposable
     [Fact]
     public void One_start_without_the_check_accepts_the_other_state()
     {
-        test.Configure = settings => settings with { ChecksReplay = false };
+        test.Configure = settings => settings with { CheckReplay = false };
         test.RestartAll(Wallet.Changed);
 
         test.Configure = settings => settings;
@@ -143,7 +143,7 @@ public sealed class ReplayCheckTests : IDisposable
             InitialConfiguration = members,
             Transport = new InMemoryNetwork(members).Connect(S1),
             Storage = storage,
-            Settings = ProtocolSettings.Paper,
+            Protocol = ProtocolOptions.Paper,
         };
         await using var node = RaftNode.Start(options, release);
         await use(node);

@@ -11,8 +11,8 @@ internal sealed class WalletCluster : IDisposable
     {
         var options = SimulatedClusterOptions.Create(3, seed: 1) with
         {
-            Settings = ProtocolSettings.Default,
-            CustomizeNode = node => node with { Parts = Part is null ? [] : [Part], Settings = Configure(node.Settings) },
+            Protocol = ProtocolOptions.Default,
+            CustomizeNode = node => node with { Parts = Part is null ? [] : [Part], Protocol = Configure(node.Protocol) },
         };
         Cluster = new(options, new HistoricalScheduler());
         RestartAll(new Wallet());
@@ -22,7 +22,7 @@ internal sealed class WalletCluster : IDisposable
 
     public RaftPart<Balances, Payment, int>? Part { get; set; }
 
-    public Func<ProtocolSettings, ProtocolSettings> Configure { get; set; } = settings => settings;
+    public Func<ProtocolOptions, ProtocolOptions> Configure { get; set; } = settings => settings;
 
     public RaftNode<Balances, Payment, int> Main => Cluster.GetNode<Balances, Payment, int>(S1);
 

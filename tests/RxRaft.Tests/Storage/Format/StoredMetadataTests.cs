@@ -35,7 +35,7 @@ public sealed class StoredMetadataTests : IDisposable
             InitialConfiguration = members,
             Transport = new InMemoryNetwork(members).Connect(TemporaryDirectory.Self),
             Storage = storage,
-            Settings = ProtocolSettings.Paper with { Snapshots = new() { Entries = 15, TrailingEntries = 2 } },
+            Protocol = ProtocolOptions.Paper with { Snapshots = new() { Entries = 15, TrailingEntries = 2 } },
         }, new Bank());
 
         await WaitUntil(state => state.Identity.Info.Cluster != ClusterIdentity.None);

@@ -5,7 +5,7 @@ namespace RxRaft.Tests;
 
 public sealed class HandshakeTests
 {
-    private static readonly ClusterId Cluster = new("Test");
+    private static readonly ClusterName Cluster = new("Test");
     private static readonly NodeId S1 = new(1), S2 = new(2);
 
     [Theory]

@@ -34,7 +34,7 @@ internal static class GeneratedMessages
             new NodeInfo(new(numbers[0]), new(numbers[1]), numbers[2], numbers[3], level, configured, usesOther ? other : configured)
             {
                 Parts = level == 9 ? [] : [new(level < 6 ? PartLevel.Main : "locks", level / 2, level - 1) { IsRequested = usesOther }],
-                UpgradeTrial = (TrialResult)(level % 3),
+                UpgradeTrial = (UpgradeTrialResult)(level % 3),
                 FeatureLevelLimit = usesOther ? level : null,
                 ServesLeaseReads = level % 2 == 0,
                 LeaderPriority = level - 2,

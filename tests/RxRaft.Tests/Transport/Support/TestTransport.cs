@@ -13,7 +13,7 @@ internal sealed class TestTransport : IAsyncDisposable
     /// <summary>Maximum time to wait for something that must happen.</summary>
     public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
 
-    public static readonly ClusterId TestClusterId = new("Test");
+    public static readonly ClusterName TestClusterId = new("Test");
     public static readonly NodeId S1 = new(1), S2 = new(2), S3 = new(3);
 
     private readonly ConcurrentQueue<Input.Receive> receivedMessages = new();

@@ -89,7 +89,7 @@ public sealed class ClusterOverTcpTests
                 InitialConfiguration = Configuration,
                 Transport = Transports[id].Transport,
                 Storage = storage,
-                Settings = ProtocolSettings.Paper,
+                Protocol = ProtocolOptions.Paper,
             }, ListStateMachine.Instance);
         }
 

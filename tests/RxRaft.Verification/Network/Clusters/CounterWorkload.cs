@@ -86,7 +86,7 @@ internal sealed class CounterWorkload
     {
         var (commands, floor) = (new Queue<Padded>(Enumerable.Range(0, 4).Select(_ => new Padded(World.NextNumber()))), highestReturned);
         openCalls++;
-        Observable.ToObservable(commands.ToArray()).ProposeTo(remote).Finally(() => openCalls--).Subscribe(
+        remote.ProposeInOrder(Observable.ToObservable(commands.ToArray())).Finally(() => openCalls--).Subscribe(
             result => floor = CheckResult(result.Value, commands.Dequeue(), floor),
             error => World.Check(error is CommandStreamException, "A call fails only by a timeout", error.Message),
             () => World.Check(commands.Count == 0, "A stream has a result for each command"));

@@ -14,7 +14,7 @@ internal sealed class FeedAudit
     public FeedAudit(Cluster cluster, CounterClient client, int step = 1)
     {
         (this.cluster, this.step) = (cluster, step);
-        var feed = step == 1 ? client.Remote.Changes() : client.Remote.Changes(Counter.Multiples, new(step));
+        var feed = step == 1 ? client.Remote.ObserveChanges() : client.Remote.ObserveChanges(Counter.Multiples, new(step));
         feed.Subscribe(OnItem, error => World.Fail("A feed does not fail", error.Message));
     }
 

@@ -15,11 +15,11 @@ internal sealed class Server : Peer
             Transport = Transport,
             Storage = storage,
             Scheduler = Clock,
-            ChecksDeterminism = false,
+            CheckDeterminism = false,
             InitialConfiguration = cluster.Founders.Contains(id)
                 ? ClusterConfiguration.OfNodes(cluster.Founders.Select(founder => new NodeId((ulong)founder)))
                 : null,
-            Settings = ProtocolSettings.Default.WithElectionTimeout(TimeSpan.FromMilliseconds(Cluster.ElectionTimeout)) with
+            Protocol = ProtocolOptions.Default.WithElectionTimeout(TimeSpan.FromMilliseconds(Cluster.ElectionTimeout)) with
             {
                 Seed = World.Sockets.DrawBits(),
                 HeartbeatInterval = TimeSpan.FromMilliseconds(100),

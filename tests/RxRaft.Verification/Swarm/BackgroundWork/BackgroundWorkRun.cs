@@ -37,9 +37,9 @@ internal sealed class BackgroundWorkRun
         {
             Options = full.Options with
             {
-                CustomizeSettings = (_, settings) => settings,
+                CustomizeProtocol = (_, settings) => settings,
                 CustomizeNode = node => AllowLeaderWork(full.Options.CustomizeNode(node)),
-                ChecksDeterminism = false,
+                CheckDeterminism = false,
             },
             Faults = full.Faults with { FeatureUpgrades = false, Shutdowns = false },
         };
@@ -190,9 +190,9 @@ internal sealed class BackgroundWorkRun
         outbox.SuspendsNodes = false;
         timers.DeposesLeaders = false;
         cluster.RunFor(TimeSpan.FromMilliseconds(100));
-        if (!cluster.RunUntil(_ => GetSettledState(cluster) is { } state && !HasDueTimers(state), RecoveryTimeout))
+        if (!cluster.TryRunUntil(_ => GetSettledState(cluster) is { } state && !HasDueTimers(state), RecoveryTimeout))
             Fail(TimerCheck.Property, "there is no leader that has fired all timers that are due");
-        if (!cluster.RunUntil(_ => GetSettledState(cluster) is { Jobs.Items.IsEmpty: true } && outbox.IsAllDone, RecoveryTimeout))
+        if (!cluster.TryRunUntil(_ => GetSettledState(cluster) is { Jobs.Items.IsEmpty: true } && outbox.IsAllDone, RecoveryTimeout))
             Fail(OutboxCheck.Property, "not every item was done and removed");
     }
 
@@ -210,5 +210,5 @@ internal sealed class BackgroundWorkRun
 
     /// <summary>A node with priority 0 may remain the leader, and the outbox would then never be done.</summary>
     private static RaftNodeOptions AllowLeaderWork(RaftNodeOptions node) =>
-        node with { Settings = node.Settings with { LeaderPriority = Math.Max(1, node.Settings.LeaderPriority) } };
+        node with { Protocol = node.Protocol with { LeaderPriority = Math.Max(1, node.Protocol.LeaderPriority) } };
 }

@@ -83,7 +83,7 @@ internal sealed class OutboxCheck(SeededRandom random, Action<string> fail)
     /// <summary>It is isolated, too: a message that waits for the node would end its lease as the first thing after the suspend.</summary>
     private static void Suspend(SimulatedCluster cluster, NodeId node)
     {
-        var duration = 2 * cluster.Options.Settings.MinElectionTimeout;
+        var duration = 2 * cluster.Options.Protocol.MinElectionTimeout;
         cluster.Network.IsolateNode(node);
         cluster.Suspend(node, duration);
         cluster.Schedule(duration, () => cluster.Network.ReconnectNode(node));

@@ -13,7 +13,7 @@ using RxRaft.Orleans;
 namespace Orleans.Hosting;
 
 /// <summary>Lets Orleans keep its membership, reminders and small grain states in the Raft cluster of the application.</summary>
-public static class RxRaftClusteringExtensions
+public static class RaftClusteringExtensions
 {
     /// <summary>Tells <c>MapRaft</c> that the start of this process waits for a quorum. It has the same key.</summary>
     private const string SiloKey = "orleans-silo";
@@ -27,7 +27,7 @@ public static class RxRaftClusteringExtensions
     /// </remarks>
     /// <exception cref="ArgumentException">The two builders belong to different applications.</exception>
     /// <exception cref="InvalidOperationException">The method was called before.</exception>
-    public static ISiloBuilder UseRxRaftClustering(this ISiloBuilder builder, RaftClusterBuilder raft)
+    public static ISiloBuilder UseRaftClustering(this ISiloBuilder builder, RaftClusterBuilder raft)
     {
         ArgumentNullException.ThrowIfNull(builder);
         var services = builder.Services;
@@ -39,21 +39,21 @@ public static class RxRaftClusteringExtensions
         services.TryAddSingleton<IReminderTable, RaftReminderTable>();
         const string Default = ProviderConstants.DEFAULT_STORAGE_PROVIDER_NAME;
         if (!services.Any(service => service.ServiceType == typeof(IGrainStorage) && Default.Equals(service.ServiceKey)))
-            builder.AddRxRaftGrainStorage(Default);
+            builder.AddRaftGrainStorage(Default);
         return builder.AddReminders();
     }
 
     /// <summary>Adds a provider for small grain states under a name, such as <c>PubSubStore</c>. Each name has its own states.</summary>
-    /// <param name="builder">A silo that also calls <c>UseRxRaftClustering</c>.</param>
+    /// <param name="builder">A silo that also calls <c>UseRaftClustering</c>.</param>
     /// <param name="name">The name by which grains choose the provider.</param>
     /// <exception cref="ArgumentException">The name is empty.</exception>
     /// <remarks>Uses the <see cref="IGrainStorageSerializer"/> with this name as its key, and otherwise that of the silo.</remarks>
-    public static ISiloBuilder AddRxRaftGrainStorage(this ISiloBuilder builder, string name)
+    public static ISiloBuilder AddRaftGrainStorage(this ISiloBuilder builder, string name)
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(name);
         builder.Services.AddGrainStorage(name, (provider, _) => provider.GetService<TableClient>() is null
-            ? throw new InvalidOperationException($"The grain storage '{name}' has no Raft cluster: call UseRxRaftClustering, too")
+            ? throw new InvalidOperationException($"The grain storage '{name}' has no Raft cluster: call UseRaftClustering, too")
             : ActivatorUtilities.CreateInstance<RaftGrainStorage>(provider, name,
                 provider.GetKeyedService<IGrainStorageSerializer>(name) ?? provider.GetRequiredService<IGrainStorageSerializer>()));
         return builder;
@@ -64,21 +64,11 @@ public static class RxRaftClusteringExtensions
     /// <param name="raft">From <c>AddRaftClient</c>, or from <c>AddRaft</c> if the process has a node.</param>
     /// <exception cref="ArgumentException">The two builders belong to different applications.</exception>
     /// <exception cref="InvalidOperationException">The method was called before.</exception>
-    public static IClientBuilder UseRxRaftClustering(this IClientBuilder builder, RaftClusterBuilder raft)
+    public static IClientBuilder UseRaftClustering(this IClientBuilder builder, RaftClusterBuilder raft)
     {
         ArgumentNullException.ThrowIfNull(builder);
         AddTableClient(builder.Services, raft);
         return builder;
-    }
-
-    /// <summary>Adds the part <c>orleans</c> to a node whose process has no silo. A second call changes nothing.</summary>
-    /// <param name="raft">From <c>AddRaft</c>.</param>
-    /// <remarks>In a running cluster, deploy this call to all nodes before the first silo, which cannot start without the part.</remarks>
-    public static TBuilder AddOrleansTables<TBuilder>(this TBuilder raft) where TBuilder : RaftClusterBuilder
-    {
-        ArgumentNullException.ThrowIfNull(raft);
-        var isAdded = raft.Services.Any(service => service.ServiceType == typeof(IRaftClient<OrleansState, OrleansCommand, Answer<bool>>));
-        return isAdded ? raft : raft.AddPart(OrleansPart.Definition);
     }
 
     private static void AddTableClient(IServiceCollection services, RaftClusterBuilder raft)
@@ -87,11 +77,11 @@ public static class RxRaftClusteringExtensions
         if (raft.Services != services)
             throw new ArgumentException("The cluster was added to other services: add it to those that Orleans uses", nameof(raft));
         if (services.Any(service => service.ServiceType == typeof(TableClient)))
-            throw new InvalidOperationException("UseRxRaftClustering was called twice: remove one of the calls");
+            throw new InvalidOperationException("UseRaftClustering was called twice: remove one of the calls");
 
         raft.AddOrleansTables();
-        services.AddMetrics().AddSingleton(ClusterAccess.Of).AddOptions<RxRaftClusteringOptions>().ValidateOnStart();
-        services.AddSingleton<IValidateOptions<RxRaftClusteringOptions>>(provider =>
+        services.AddMetrics().AddSingleton(ClusterAccess.Of).AddOptions<RaftClusteringOptions>().ValidateOnStart();
+        services.AddSingleton<IValidateOptions<RaftClusteringOptions>>(provider =>
             new ClusteringOptionsValidator(provider.GetRequiredService<ClusterAccess>(), GetOrleansVersion()));
         services.AddSingleton<OrleansMetrics>().AddSingleton<TableClient>().AddSingleton<IGatewayListProvider, RaftGatewayListProvider>();
     }

@@ -10,9 +10,9 @@ namespace RxRaft.Hosting;
 /// <param name="LibraryLevel">The version of RxRaft's formats that all members understand.</param>
 /// <param name="Node">The node that was asked.</param>
 /// <param name="Members">All voters and learners, ordered by id. Empty before the cluster is bootstrapped.</param>
-public sealed record RaftStatus(
-    string Cluster, ulong? Leader, ulong Term, int FeatureLevel, int LibraryLevel, RaftNodeStatus Node,
-    IReadOnlyList<RaftMemberStatus> Members)
+public sealed record ClusterStatus(
+    string Cluster, ulong? Leader, ulong Term, int FeatureLevel, int LibraryLevel, NodeReport Node,
+    IReadOnlyList<MemberStatus> Members)
 {
     /// <summary>How many more voters may fail before the cluster stops working; null without a leader.</summary>
     public int? FailureTolerance { get; init; }
@@ -31,7 +31,7 @@ public sealed record RaftStatus(
 
     /// <summary>The versions of the remote clients that are connected to the members that answer. Lowest feature level first.</summary>
     /// <remarks>At most 32 items. If there are more versions, the last item combines the rest, and its texts are <c>*</c>.</remarks>
-    public IReadOnlyList<RaftClientStatus> Clients { get; init; } = [];
+    public IReadOnlyList<ClientStatus> Clients { get; init; } = [];
 }
 
 /// <summary>The remote clients of one state machine that run one version of one program. They report these values themselves.</summary>
@@ -41,7 +41,7 @@ public sealed record RaftStatus(
 /// <param name="MinFeatureLevel">The lowest level that their state machine supports; 0 if a client in another language did not say.</param>
 /// <param name="MaxFeatureLevel">The highest such level, or 0.</param>
 /// <param name="Count">Their number at the member that has the most. A client connects to every member that it can reach.</param>
-public sealed record RaftClientStatus(
+public sealed record ClientStatus(
     string Application, string ApplicationVersion, string Version, int MinFeatureLevel, int MaxFeatureLevel, int Count)
 {
     /// <summary>The part that the levels belong to; null for the main state machine.</summary>
@@ -60,10 +60,10 @@ public sealed record RaftClientStatus(
 /// The time since its last message to the leader or, without an answer from the leader, to the node that was asked. Null if there was none.
 /// </param>
 /// <param name="Node">Its own report; null if it did not answer within a second, or runs a version without reports.</param>
-public sealed record RaftMemberStatus(
-    ulong Id, string? Address, bool IsVoter, ulong? Lag, double? LastContactSeconds, RaftNodeStatus? Node)
+public sealed record MemberStatus(
+    ulong Id, string? Address, bool IsVoter, ulong? Lag, double? LastContactSeconds, NodeReport? Node)
 {
-    /// <summary>Whether it is a voter that counts for <see cref="RaftStatus.FailureTolerance"/>. False without a leader.</summary>
+    /// <summary>Whether it is a voter that counts for <see cref="ClusterStatus.FailureTolerance"/>. False without a leader.</summary>
     public bool IsAvailable { get; init; }
 
     /// <summary>Whether it has sent no status within 1 s, but another message within <c>MaxElectionTimeout</c>.</summary>
@@ -72,7 +72,7 @@ public sealed record RaftMemberStatus(
 }
 
 /// <summary>What one node reports about itself. All indexes are inclusive.</summary>
-public sealed record RaftNodeStatus
+public sealed record NodeReport
 {
     /// <summary>The id of the node.</summary>
     public required ulong Id { get; init; }
@@ -83,8 +83,8 @@ public sealed record RaftNodeStatus
     /// <summary>Whether the node's own log names it as a voter, with the disk that it has now.</summary>
     public required bool CanVote { get; init; }
 
-    /// <summary>Its <see cref="ProtocolSettings.LeaderPriority"/>.</summary>
-    public int LeaderPriority { get; init; } = ProtocolSettings.Default.LeaderPriority;
+    /// <summary>Its <see cref="ProtocolOptions.LeaderPriority"/>.</summary>
+    public int LeaderPriority { get; init; } = ProtocolOptions.Default.LeaderPriority;
 
     /// <summary>Whether it leads because an operator has chosen it, so that higher priorities have no effect.</summary>
     public bool IsChosenLeader { get; init; }
@@ -129,7 +129,7 @@ public sealed record RaftNodeStatus
     public required int MaxFeatureLevel { get; init; }
 
     /// <summary>The parts of the node's program.</summary>
-    public IReadOnlyList<RaftPartStatus> Parts { get; init => field = value ?? []; } = [];
+    public IReadOnlyList<PartStatus> Parts { get; init => field = value ?? []; } = [];
 
     /// <summary>The version of RxRaft.</summary>
     public required string Version { get; init; }
@@ -149,4 +149,4 @@ public sealed record RaftNodeStatus
 /// <param name="FeatureLevel">Its active level, as far as the node knows; 0 until the part is active.</param>
 /// <param name="SnapshotFeatureLevel">Its level in the node's snapshot, at least 1. Do not raise its lowest level above this.</param>
 /// <param name="MaxFeatureLevel">The highest level that the node's program supports.</param>
-public sealed record RaftPartStatus(string Name, int FeatureLevel, int SnapshotFeatureLevel, int MaxFeatureLevel);
+public sealed record PartStatus(string Name, int FeatureLevel, int SnapshotFeatureLevel, int MaxFeatureLevel);

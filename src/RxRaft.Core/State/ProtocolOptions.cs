@@ -20,7 +20,7 @@ namespace RxRaft;
 /// The seed for random election timeouts. All nodes may share one. Null: the node draws a seed when it starts, which is right
 /// in production. In a simulation, a fixed seed makes runs with the same inputs identical.
 /// </param>
-public sealed record ProtocolSettings(
+public sealed record ProtocolOptions(
     TimeSpan MinElectionTimeout,
     TimeSpan MaxElectionTimeout,
     TimeSpan HeartbeatInterval,
@@ -45,7 +45,7 @@ public sealed record ProtocolSettings(
     /// a rule that was changed without a feature level. A start with false deletes the digest, and so accepts the other state.
     /// Default: true.
     /// </summary>
-    public bool ChecksReplay { get; init; } = true;
+    public bool CheckReplay { get; init; } = true;
 
     /// <summary>
     /// The highest feature level that the cluster may activate by itself, from 1. Once any state machine has reached it, all new levels and
@@ -101,13 +101,13 @@ public sealed record ProtocolSettings(
     /// linearizable only if the clocks stay within <see cref="ClockDriftBound"/>. Default: false.
     /// </summary>
     /// <remarks>§6.4.1.</remarks>
-    public bool LeaseReads { get; init; }
+    public bool UseLeaseReads { get; init; }
 
     /// <summary>
     /// The default settings, with or without a host: election timeouts of 1 to 2 s, which tolerate packet loss and busy computers, a
     /// heartbeat every 100 ms, a clock drift of at most 5 %, and a seed drawn at the start.
     /// </summary>
-    public static readonly ProtocolSettings Default = new(
+    public static readonly ProtocolOptions Default = new(
         MinElectionTimeout: TimeSpan.FromSeconds(1),
         MaxElectionTimeout: TimeSpan.FromSeconds(2),
         HeartbeatInterval: TimeSpan.FromMilliseconds(100),
@@ -118,7 +118,7 @@ public sealed record ProtocolSettings(
     /// The default settings with the timeouts of the Raft paper: 150 to 300 ms, and a heartbeat every 50 ms. For simulations, for tests,
     /// and for reliable networks with enough processors: a leader that pauses for 100 ms may be replaced.
     /// </summary>
-    public static readonly ProtocolSettings Paper = Default.WithElectionTimeout(TimeSpan.FromMilliseconds(150));
+    public static readonly ProtocolOptions Paper = Default.WithElectionTimeout(TimeSpan.FromMilliseconds(150));
 
     /// <summary>Returns these settings with another minimum election timeout, and with the two values that depend on it.</summary>
     /// <param name="minimum">
@@ -126,7 +126,7 @@ public sealed record ProtocolSettings(
     /// <see cref="HeartbeatInterval"/> a third of it, but no more than by default.
     /// </param>
     /// <exception cref="OverflowException">Twice the time is not a valid <see cref="TimeSpan"/>.</exception>
-    public ProtocolSettings WithElectionTimeout(TimeSpan minimum) => this with
+    public ProtocolOptions WithElectionTimeout(TimeSpan minimum) => this with
     {
         MinElectionTimeout = minimum,
         MaxElectionTimeout = 2 * minimum,

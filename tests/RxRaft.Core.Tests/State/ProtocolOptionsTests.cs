@@ -3,11 +3,11 @@ using System.Globalization;
 namespace RxRaft.Tests;
 
 /// <summary>The default settings, and the problems and warnings that a node reports when it starts.</summary>
-public class ProtocolSettingsTests
+public class ProtocolOptionsTests
 {
     private const string AddItself = ": add it to the list, and it joins the others by itself";
 
-    private static readonly ProtocolSettings Defaults = ProtocolSettings.Paper;
+    private static readonly ProtocolOptions Defaults = ProtocolOptions.Paper;
 
     [Theory]
     [InlineData(0)]
@@ -31,12 +31,12 @@ public class ProtocolSettingsTests
     [Fact]
     public void Default_timeouts_tolerate_busy_computers()
     {
-        var settings = ProtocolSettings.Default;
+        var settings = ProtocolOptions.Default;
 
         Assert.Equal(
             (Ms(1_000), Ms(2_000), Ms(100)),
             (settings.MinElectionTimeout, settings.MaxElectionTimeout, settings.HeartbeatInterval));
-        Assert.Equal(settings, ProtocolSettings.Paper.WithElectionTimeout(Ms(1_000)));
+        Assert.Equal(settings, ProtocolOptions.Paper.WithElectionTimeout(Ms(1_000)));
         Assert.Empty(settings.FindProblems(S1, ClusterOf(3)) + settings.Warnings);
     }
 
@@ -51,7 +51,7 @@ public class ProtocolSettingsTests
     {
         var (limits, snapshots) = (Defaults.Limits, Defaults.Snapshots);
 
-        Assert.Equal((0.05, true, false), (Defaults.ClockDriftBound, Defaults.ForwardProposals, Defaults.LeaseReads));
+        Assert.Equal((0.05, true, false), (Defaults.ClockDriftBound, Defaults.ForwardProposals, Defaults.UseLeaseReads));
         Assert.Equal((50_000, 67_108_864L, 1_000), (snapshots.Entries, snapshots.Bytes, snapshots.TrailingEntries));
         Assert.Equal(
             (262_144, 64, 4_194_304L, 1_048_576),
@@ -170,7 +170,7 @@ public class ProtocolSettingsTests
     [Fact]
     public void All_problems_are_reported_at_once()
     {
-        var settings = new ProtocolSettings(Ms(0), Ms(-1), Ms(0), ClockDriftBound: 2, Seed: null);
+        var settings = new ProtocolOptions(Ms(0), Ms(-1), Ms(0), ClockDriftBound: 2, Seed: null);
 
         Assert.Equal(7, settings.FindProblems(S1, Simple([], [])).Count);
     }
@@ -202,7 +202,7 @@ public class ProtocolSettingsTests
     [Fact]
     public void Omitted_settings_have_their_default_values()
     {
-        var defaults = ProtocolSettings.Default;
+        var defaults = ProtocolOptions.Default;
 
         Assert.Equal(SnapshotPolicy.Default, new SnapshotPolicy());
         Assert.Equal(67_108_864L, new SnapshotPolicy().Bytes);

@@ -2,7 +2,7 @@ namespace RxRaft;
 
 /// <summary>The name of a cluster. Nodes and storage of different clusters reject each other.</summary>
 /// <remarks>It is written into every node's storage and sent when a connection opens.</remarks>
-public readonly record struct ClusterId
+public readonly record struct ClusterName
 {
     /// <summary>Maximum length of a name, in characters.</summary>
     public const int MaxLength = 64;
@@ -10,7 +10,7 @@ public readonly record struct ClusterId
     /// <summary>Creates the name of a cluster.</summary>
     /// <param name="name">1 to 64 ASCII letters, digits, dots, hyphens and underscores.</param>
     /// <exception cref="ArgumentException">The name is invalid; the message says why.</exception>
-    public ClusterId(string name)
+    public ClusterName(string name)
     {
         ArgumentNullException.ThrowIfNull(name);
         if (FindProblem(name).Case is string problem) throw new ArgumentException(problem, nameof(name));
@@ -20,7 +20,7 @@ public readonly record struct ClusterId
 
     /// <summary>The name; never empty.</summary>
     /// <exception cref="InvalidOperationException">This is the default value, which has no name.</exception>
-    public string Name => field ?? throw new InvalidOperationException($"This {nameof(ClusterId)} has no name: create it with one");
+    public string Name => field ?? throw new InvalidOperationException($"This {nameof(ClusterName)} has no name: create it with one");
 
     /// <summary>Returns the name.</summary>
     public override string ToString() => Name;
