@@ -35,8 +35,8 @@ internal static partial class RuntimeChecks
         }, isWritten.Token)));
 
         var value = await nodes[0].ReadAsync(store => store["author"]);
-        var snapshot = await nodes[0].TakeSnapshotAsync();
+        await nodes[0].TakeSnapshotAsync();
         foreach (var node in nodes) await node.DisposeAsync();
-        return snapshot is RequestOutcome.Done ? value : snapshot.ToString();
+        return value;
     }
 }

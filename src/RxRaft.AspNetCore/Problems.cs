@@ -22,20 +22,20 @@ internal static class Problems
         {
             return Create(failure.StatusCode, failure.Message);
         }
-        catch (RaftOperationException failure) when (!context.HttpContext.Response.HasStarted)
+        catch (RaftRequestException failure) when (!context.HttpContext.Response.HasStarted)
         {
             var extensions = new Dictionary<string, object?>();
-            if (failure.Cause is { } cause) extensions["cause"] = cause.ToString();
-            return Results.Problem(failure.Message, statusCode: GetStatus(failure.Failure), extensions: extensions);
+            if (failure.Cause != RejectionCause.Unspecified) extensions["cause"] = failure.Cause.ToString();
+            return Results.Problem(failure.Message, statusCode: GetStatus(failure), extensions: extensions);
         }
     }
 
-    private static int GetStatus(RaftOperationFailure failure) => failure switch
+    private static int GetStatus(RaftRequestException failure) => failure.Failure switch
     {
-        RaftOperationFailure.Invalid => Status400BadRequest,
-        RaftOperationFailure.NotMember => Status404NotFound,
-        RaftOperationFailure.Rejected => Status409Conflict,
-        RaftOperationFailure.Unavailable => Status503ServiceUnavailable,
-        RaftOperationFailure.Unknown or _ => Status504GatewayTimeout,          // also the failures of a newer leader
+        RequestFailure.Rejected when failure.Cause == RejectionCause.InvalidValue => Status400BadRequest,
+        RequestFailure.Rejected when failure.Cause == RejectionCause.UnknownMember => Status404NotFound,
+        RequestFailure.Rejected => Status409Conflict,
+        RequestFailure.Unavailable => Status503ServiceUnavailable,
+        RequestFailure.Unknown or _ => Status504GatewayTimeout,          // also the failures of a newer leader
     };
 }

@@ -37,13 +37,13 @@ internal sealed class RaftEndpoints(RaftOperations operations)
             {
                 return await GetStatusAfter(operations.EnsureCanStopAsync(id, aborted), aborted).ConfigureAwait(false);
             }
-            catch (RaftOperationException refusal) when (ShouldRepeat(refusal.Failure))
+            catch (RaftRequestException refusal) when (ShouldRepeat(refusal))
             {
                 await Task.Delay(StopCheckInterval, time, aborted).ConfigureAwait(false);
             }
 
-        bool ShouldRepeat(RaftOperationFailure failure) =>
-            failure is RaftOperationFailure.Rejected or RaftOperationFailure.Unavailable
+        bool ShouldRepeat(RaftRequestException refusal) =>
+            refusal is { IsRetrySafe: true, Cause: not RejectionCause.UnknownMember }
             && time.GetElapsedTime(start).TotalSeconds < seconds
             && !stopping.IsCancellationRequested;           // an open request would delay the shutdown
     }

@@ -21,7 +21,7 @@ internal sealed partial class RequestProblems(RequestDelegate next, ILogger logg
             LogFailure(logger, http.Request.Method, http.Request.Path, status, failure.Message);
 
             var members = new Dictionary<string, object?> { ["outcome"] = outcome };
-            if (failure is RaftRequestException { Outcome: RequestOutcome.Rejected(var cause, _) }) members["cause"] = cause.ToString();
+            if (failure is RaftRequestException { Failure: RequestFailure.Rejected, Cause: var cause }) members["cause"] = cause.ToString();
             http.Response.Clear();
             http.Response.Headers.CacheControl = "no-store";
             await Results.Problem(detail, statusCode: status, extensions: members).ExecuteAsync(http).ConfigureAwait(false);
@@ -32,10 +32,10 @@ internal sealed partial class RequestProblems(RequestDelegate next, ILogger logg
     {
         ResultLostException => (Status409Conflict, "Applied",
             "The change was made, but its result is not available. Do not repeat it: read the current state"),
-        RaftRequestException { Outcome: RequestOutcome.Rejected(RejectionCause.TooLarge, _) } =>
+        RaftRequestException { Cause: RejectionCause.TooLarge } =>
             (Status413PayloadTooLarge, "Rejected", "The request is too large, and has had no effect"),
-        RaftRequestException { Outcome: RequestOutcome.Rejected or RequestOutcome.NotLeader or RequestOutcome.Busy } =>
-            (Status503ServiceUnavailable, "Rejected", "The service cannot serve this request now, and it has had no effect"),
+        RaftRequestException { IsRetrySafe: true, Failure: var outcome } =>
+            (Status503ServiceUnavailable, $"{outcome}", "The service cannot serve this request now, and it has had no effect"),
         _ => (Status503ServiceUnavailable, "Unknown",
             "The outcome is unknown. A change may have been made, or still be made later, so a repeated request may make it twice"),
     };

@@ -105,12 +105,12 @@ internal sealed class LockClient(LockConnection connection, LeaseKeeper keeper, 
             {
                 if (await RequestAsync(target, deadline, stop.Token).ConfigureAwait(false) is { } request) return request;
             }
-            catch (RaftRequestException failure) when (failure.Outcome is RequestOutcome.Unknown && HasTime(deadline))
+            catch (RaftRequestException failure) when (failure.Failure != RequestFailure.Rejected && HasTime(deadline))
             {
                 // The client has already tried for its RequestTimeout, so this needs no pause.
             }
             catch (RaftRequestException failure)
-                when (failure.Outcome is RequestOutcome.Rejected(RejectionCause.PartNotActive, _) && HasTime(deadline - InactivePause))
+                when (failure.Cause == RejectionCause.PartNotActive && HasTime(deadline - InactivePause))
             {
                 await WaitAsync(new(Continuations), clock.Elapsed + InactivePause, stop.Token).ConfigureAwait(false);
             }
@@ -176,7 +176,7 @@ internal sealed class LockClient(LockConnection connection, LeaseKeeper keeper, 
         {
             return await connection.Propose(command, cancellationToken).ConfigureAwait(false);
         }
-        catch (Exception failure) when (failure is OperationCanceledException or RaftRequestException { Outcome: RequestOutcome.Unknown })
+        catch (Exception failure) when (failure is OperationCanceledException or RaftRequestException { Failure: not RequestFailure.Rejected })
         {
             hasMissedAnswer = true;
             throw;
@@ -212,7 +212,7 @@ internal sealed class LockClient(LockConnection connection, LeaseKeeper keeper, 
 
     private async Task RepeatReleaseAsync(LockCommand.Release command, Task lastTry, CancellationToken timeout)
     {
-        while (lastTry.Exception?.InnerException is RaftRequestException { Outcome: RequestOutcome.Unknown })
+        while (lastTry.Exception?.InnerException is RaftRequestException { Failure: not RequestFailure.Rejected })
         {
             lastTry = connection.Propose(command, timeout);
             await lastTry.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

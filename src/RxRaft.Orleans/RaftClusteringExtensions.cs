@@ -23,7 +23,7 @@ public static class RaftClusteringExtensions
     /// <param name="raft">From <c>AddRaft</c> in a voter, and from <c>AddRaftClient</c> in any other silo.</param>
     /// <remarks>
     /// Provides the membership table. It also provides the reminders and the default grain storage, unless the silo has other providers for
-    /// them. The silo starts when all nodes have the part: see <see cref="AddOrleansTables"/>.
+    /// them. The silo starts when all nodes have the part: see <c>AddOrleansTables</c>.
     /// </remarks>
     /// <exception cref="ArgumentException">The two builders belong to different applications.</exception>
     /// <exception cref="InvalidOperationException">The method was called before.</exception>

@@ -60,8 +60,7 @@ internal sealed class SiloGuard : IDisposable
             lock (gate) Volatile.Write(ref revision, Math.Max(revision, answer.Revision));
             return answer;
         }
-        catch (RaftRequestException failure) when (
-            stopping.IsCancellationRequested && failure.Outcome is RequestOutcome.Unknown { TimeoutCause: not null })
+        catch (RaftRequestException failure) when (stopping.IsCancellationRequested && failure.Failure != RequestFailure.Rejected)
         {
             LimitStatusUpdates(TimeSpan.FromMilliseconds(1));
             if (TryRefuse("The silo is stopping, and the Raft cluster has no quorum")) logger.StoppingWithoutQuorum();

@@ -1,4 +1,3 @@
-using System.Collections.Generic;
 using System.Reactive.Linq;
 
 namespace RxRaft;

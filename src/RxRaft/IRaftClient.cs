@@ -23,8 +23,8 @@ public interface IRaftClient<TState, TCommand, TResult>
     /// <param name="cancellationToken">Ends the wait and the retries. The command may have been applied, or still be applied later.</param>
     /// <exception cref="CommandFailedException">The state machine threw an exception for the command.</exception>
     /// <exception cref="RaftRequestException">
-    /// The command was rejected. Or it is unknown whether it was applied, because <c>RequestTimeout</c> has
-    /// passed, a retry was rejected, or the cluster has dropped the session during the retries. The message says why.
+    /// The command or a retry was rejected, <c>RequestTimeout</c> has passed, or the cluster has dropped the session during the retries.
+    /// Unless <see cref="RaftException.IsRetrySafe"/> is true, the command may have been applied.
     /// </exception>
     /// <exception cref="ResultLostException">
     /// The command was applied, but its result cannot be serialized, does not fit into a frame, cannot be read by this client, or was not

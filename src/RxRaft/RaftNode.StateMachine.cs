@@ -65,6 +65,8 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
     /// <inheritdoc cref="IEntryApplier.Part"/>
     internal string Part => Applier.Part;
 
+    private protected override bool OwnsNode => Part == PartLevel.Main;
+
     internal LocalQueries<TState, TCommand, TResult> Queries { get; }
 
     internal NodeFeed<TState, TCommand, TResult> Feed { get; }
@@ -97,8 +99,8 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
     /// <exception cref="ResultLostException">An earlier attempt or request has applied the command, and its result is gone.</exception>
     /// <exception cref="RaftRequestException">
     /// The command was rejected: its feature level is not active, the cluster is short of disk space, or the node has stopped applying or
-    /// was removed. Or it is unknown whether it was applied, because <see cref="RaftNodeOptions.RequestTimeout"/> has passed, a retry was
-    /// rejected, or the cluster has dropped the node's session.
+    /// was removed. Or <see cref="RaftNodeOptions.RequestTimeout"/> has passed, a retry was rejected, or the cluster has dropped the node's
+    /// session. Unless <see cref="RaftException.IsRetrySafe"/> is true, the command may have been applied.
     /// </exception>
     /// <exception cref="ObjectDisposedException">
     /// The node stopped, or halted for the reason in the inner exception. The command may have been applied.
@@ -106,7 +108,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
     /// <remarks>
     /// <para>
     /// §6.3. The node has a session with the cluster, which numbers its commands. The command is serialized and deserialized once before
-    /// it is proposed; if the serializer throws, the caller gets the exception, and nothing was proposed.
+    /// it is proposed; if the serializer throws, the caller gets an <see cref="ArgumentException"/>, and nothing was proposed.
     /// </para>
     /// <para>
     /// Order: if one call has returned a result before another begins, at any node, then its command is applied first. Calls
@@ -148,7 +150,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
     /// </returns>
     /// <exception cref="OperationCanceledException">The wait was cancelled; the command may still be applied.</exception>
     /// <exception cref="ObjectDisposedException">The node had stopped before the call.</exception>
-    public Task<RequestOutcome<TResult>> TryProposeAsync(TCommand command, CancellationToken cancellationToken = default)
+    internal Task<RequestOutcome<TResult>> TryProposeAsync(TCommand command, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(command);
         return Telemetry.MeasureAttempt(command, value => client.TryPropose(value, cancellationToken));

@@ -20,7 +20,13 @@ public class RaftNode : IAsyncDisposable
 
     private protected NodeStateMachines Machines { get; }
 
+    /// <summary>False for what <see cref="GetPart"/> returns.</summary>
+    private protected virtual bool OwnsNode => true;
+
     internal NodeRuntime Runtime { get; }
+
+    /// <summary>The requests of operators, with their outcomes as values.</summary>
+    internal OperatorRequests Operators => Runtime.Operators;
 
     /// <summary>Measures the node's requests; null without a host.</summary>
     internal INodeTelemetry? Telemetry => Runtime.Options.Host?.Telemetry;
@@ -77,7 +83,7 @@ public class RaftNode : IAsyncDisposable
 
     /// <summary>Returns this node with the types of one of its parts, for the commands, reads and feed of that part.</summary>
     /// <param name="part">Has the name and the types of one of the <see cref="RaftNodeOptions.Parts"/>.</param>
-    /// <returns>Always the same object for a part. It is no second node: disposing it stops this one.</returns>
+    /// <returns>Always the same object for a part. It ends with this node; disposing it does nothing.</returns>
     /// <exception cref="ArgumentException">The node was not started with this part.</exception>
     public RaftNode<TState, TCommand, TResult> GetPart<TState, TCommand, TResult>(RaftPart<TState, TCommand, TResult> part)
     {
@@ -155,94 +161,101 @@ public class RaftNode : IAsyncDisposable
     /// Creates a new, empty cluster without the listed members that do not answer. Any data on these members is given up: they are
     /// rejected until their storage is wiped, and then join by themselves. Not needed if all members run.
     /// </summary>
-    /// <returns>
-    /// <see cref="RequestOutcome.Done"/> when this node has stored the first configuration, after waiting at least 2 s for missing
-    /// members. <see cref="RequestOutcome.Rejected"/> if a member that answers is not blank or has a lower id than this node, or if
-    /// no majority of <see cref="RaftNodeOptions.InitialConfiguration"/> answers.
-    /// </returns>
+    /// <returns>Completes when this node has stored the first configuration, after waiting at least 2 s for missing members.</returns>
+    /// <exception cref="RaftRequestException">
+    /// <see cref="RequestFailure.Rejected"/> if a member that answers is not blank or has a lower id than this node, or if no majority of
+    /// <see cref="RaftNodeOptions.InitialConfiguration"/> answers.
+    /// </exception>
     /// <exception cref="OperationCanceledException">The wait was cancelled; the cluster may still be created.</exception>
     /// <exception cref="ObjectDisposedException">The node had stopped before the call.</exception>
     /// <remarks>§4.4. This is a decision of an operator. Never call it at every start: lost disks would become an empty cluster.</remarks>
-    public Task<RequestOutcome> BootstrapAsync(CancellationToken cancellationToken = default) =>
-        Runtime.Operators.Submit(request => new Input.Bootstrap(request), cancellationToken);
+    public Task BootstrapAsync(CancellationToken cancellationToken = default) =>
+        Operators.TryBootstrap(cancellationToken).ThrowIfFailed();
 
     /// <summary>
     /// Makes this node a voter again, after its storage was found to be restored or copied. <b>Acknowledged writes that the storage
     /// lacks can be lost.</b> Use it only if so many nodes are affected that no leader can be elected.
     /// </summary>
-    /// <returns>
-    /// <see cref="RequestOutcome.Done"/> when the node is a voter. <see cref="RequestOutcome.Rejected"/> if it has a leader, which can
-    /// remove it and add it again safely, or if its log does not name it as a voter.
-    /// </returns>
+    /// <returns>Completes when the node is a voter.</returns>
+    /// <exception cref="RaftRequestException">
+    /// <see cref="RequestFailure.Rejected"/> if it has a leader, which can remove it and add it again safely, or if its log does not name
+    /// it as a voter.
+    /// </exception>
     /// <exception cref="OperationCanceledException">The wait was cancelled; the request may still take effect.</exception>
     /// <exception cref="ObjectDisposedException">The node had stopped before the call.</exception>
-    public Task<RequestOutcome> TrustStorageAsync(CancellationToken cancellationToken = default) =>
-        Runtime.Operators.Submit(request => new Input.TrustStorage(request), cancellationToken);
+    public Task TrustStorageAsync(CancellationToken cancellationToken = default) =>
+        Operators.TryTrustStorage(cancellationToken).ThrowIfFailed();
 
     /// <summary>
     /// Activates the feature levels and parts that <see cref="ProtocolOptions.FeatureLevelLimit"/> holds back. <b>The previous release
     /// cannot run after that.</b> Call it at the leader.
     /// </summary>
-    /// <returns>
-    /// <see cref="RequestOutcome.Done"/> when all that the members support is active. <see cref="RequestOutcome.Rejected"/> if a member
-    /// has an older program or does not apply the log, or if <c>UpgradeState</c> fails. <see cref="RequestOutcome.NotLeader"/> at other
-    /// nodes, and <see cref="RequestOutcome.Unknown"/> when the leader loses its leadership meanwhile.
-    /// </returns>
-    /// <inheritdoc cref="TrustStorageAsync" path="/exception"/>
-    public Task<RequestOutcome> FinishUpgradeAsync(CancellationToken cancellationToken = default) =>
-        Runtime.Operators.Submit(request => new Input.FinishUpgrade(request), cancellationToken);
+    /// <returns>Completes when all that the members support is active.</returns>
+    /// <exception cref="RaftRequestException">
+    /// <see cref="RequestFailure.Rejected"/> if a member has an older program or does not apply the log, or if <c>UpgradeState</c> fails.
+    /// <see cref="RequestFailure.Unavailable"/> if this node is not the leader; a host's <c>RaftOperations</c> works at any node.
+    /// <see cref="RequestFailure.Unknown"/> if the leader loses its leadership meanwhile.
+    /// </exception>
+    /// <exception cref="OperationCanceledException">The wait was cancelled; the request may still take effect.</exception>
+    /// <exception cref="ObjectDisposedException">The node had stopped before the call.</exception>
+    public Task FinishUpgradeAsync(CancellationToken cancellationToken = default) =>
+        Operators.TryFinishUpgrade(cancellationToken).ThrowIfFailed();
 
     /// <summary>Takes a snapshot at this node now, and shortens its log (§5.1). Needs no leader.</summary>
-    /// <returns>
-    /// <see cref="RequestOutcome.Done"/> when a snapshot with all that the node had applied at the call is durable.
-    /// <see cref="RequestOutcome.Rejected"/> if it fails, the state machine does not work, or a follower is receiving the current one.
-    /// </returns>
-    /// <inheritdoc cref="TrustStorageAsync" path="/exception"/>
-    public Task<RequestOutcome> TakeSnapshotAsync(CancellationToken cancellationToken = default) =>
-        Runtime.Operators.Submit(request => new Input.TakeSnapshot(request), cancellationToken);
+    /// <returns>Completes when a snapshot with all that the node had applied at the call is durable.</returns>
+    /// <exception cref="RaftRequestException">
+    /// <see cref="RequestFailure.Rejected"/> if the snapshot fails, the state machine does not work, or a follower is receiving the current
+    /// one.
+    /// </exception>
+    /// <exception cref="OperationCanceledException">The wait was cancelled; the request may still take effect.</exception>
+    /// <exception cref="ObjectDisposedException">The node had stopped before the call.</exception>
+    public Task TakeSnapshotAsync(CancellationToken cancellationToken = default) =>
+        Operators.TryTakeSnapshot(cancellationToken).ThrowIfFailed();
 
     /// <summary>
     /// Adds a node to the cluster as a voter. It first catches up as a learner (§4.2.1). The node must be running on blank storage. Needed
     /// only if it was started with <see cref="Join(RaftNodeOptions)"/>, or was removed before: other nodes ask to join by themselves.
     /// </summary>
     /// <inheritdoc cref="ChangeMembershipAsync"/>
-    public Task<RequestOutcome> AddMemberAsync(NodeId node, CancellationToken cancellationToken = default) =>
-        ChangeMembershipAsync(new MembershipChange.Add(node), cancellationToken);
+    public Task AddMemberAsync(NodeId node, CancellationToken cancellationToken = default) =>
+        Operators.TryAddMember(node, cancellationToken).ThrowIfFailed();
 
     /// <summary>
     /// Removes a node from the cluster. A leader that is removed steps down when the change is committed (§4.2.2). The removed node runs
     /// until it is disposed. When it has learned of its removal, it rejects proposals and reads; until then they wait.
     /// </summary>
     /// <inheritdoc cref="ChangeMembershipAsync"/>
-    public Task<RequestOutcome> RemoveMemberAsync(NodeId node, CancellationToken cancellationToken = default) =>
-        ChangeMembershipAsync(new MembershipChange.Remove(node), cancellationToken);
+    public Task RemoveMemberAsync(NodeId node, CancellationToken cancellationToken = default) =>
+        Operators.TryRemoveMember(node, cancellationToken).ThrowIfFailed();
 
     /// <summary>Changes the members of the cluster. Call it at the leader.</summary>
     /// <returns>
-    /// <see cref="RequestOutcome.Done"/> when the cluster has its new members and no longer depends on the old ones; at once if
-    /// it has them already. <see cref="RequestOutcome.Rejected"/> when the change is impossible, when a new member does not catch up, when
-    /// too few voters answer, during a leadership transfer, or when the address of a member is unknown, invalid or in use.
-    /// <see cref="RequestOutcome.NotLeader"/> when this node is not the leader. <see cref="RequestOutcome.Unknown"/> when the leader loses
-    /// its leadership meanwhile.
+    /// Completes when the cluster has its new members and no longer depends on the old ones; at once if it has them already.
     /// </returns>
+    /// <exception cref="RaftRequestException">
+    /// <see cref="RequestFailure.Rejected"/> if the change is impossible, a new member does not catch up, too few voters answer, a
+    /// leadership transfer is under way, or the address of a member is unknown, invalid or in use. <see cref="RequestFailure.Unavailable"/>
+    /// if this node is not the leader; a host's <c>RaftOperations</c> works at any node. <see cref="RequestFailure.Unknown"/> if the leader
+    /// loses its leadership meanwhile.
+    /// </exception>
     /// <exception cref="OperationCanceledException">The wait was cancelled; the change may still happen.</exception>
     /// <exception cref="ObjectDisposedException">The node had stopped before the call.</exception>
     /// <remarks>§4.</remarks>
-    public Task<RequestOutcome> ChangeMembershipAsync(MembershipChange change, CancellationToken cancellationToken = default)
+    public Task ChangeMembershipAsync(MembershipChange change, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(change);
-        return Runtime.Operators.ChangeMembership(change, cancellationToken);
+        return Operators.TryChangeMembership(change, cancellationToken).ThrowIfFailed();
     }
 
     /// <summary>
     /// Transfers leadership to a voter that has the whole log, or will have it soon. Call it at the leader.
     /// </summary>
-    /// <returns>
-    /// <see cref="RequestOutcome.Done"/> when the target is the leader; at once if it is already.
-    /// <see cref="RequestOutcome.NotLeader"/> when this node is not the leader. If the target is not the leader after an election timeout,
-    /// this node continues as leader. Then the outcome is <see cref="RequestOutcome.Rejected"/> if the target did not catch up, and
-    /// otherwise <see cref="RequestOutcome.Unknown"/>: the target may have received the request to campaign, and may still be elected.
-    /// </returns>
+    /// <returns>Completes when the target is the leader; at once if it is already.</returns>
+    /// <exception cref="RaftRequestException">
+    /// <see cref="RequestFailure.Rejected"/> if the target has not caught up within an election timeout.
+    /// <see cref="RequestFailure.Unknown"/> if it was asked to campaign, and may still be elected. In both cases this node continues as
+    /// leader. <see cref="RequestFailure.Unavailable"/> if this node is not the leader; a host's <c>RaftOperations</c> works at any node.
+    /// </exception>
     /// <exception cref="OperationCanceledException">The wait was cancelled; the transfer may still happen.</exception>
     /// <exception cref="ObjectDisposedException">The node had stopped before the call.</exception>
     /// <remarks>
@@ -250,16 +263,17 @@ public class RaftNode : IAsyncDisposable
     /// call follows <see cref="BeginShutdownAsync"/>. A host's node first waits for the running handlers of its outboxes, for at most
     /// the option <c>LeadershipTransferTimeout</c>.
     /// </remarks>
-    public Task<RequestOutcome> TransferLeadershipAsync(NodeId target, CancellationToken cancellationToken = default) =>
-        Runtime.Operators.Submit(request => new Input.TransferLeadership(request, target), cancellationToken);
+    public Task TransferLeadershipAsync(NodeId target, CancellationToken cancellationToken = default) =>
+        Operators.TryTransferLeadership(target, cancellationToken).ThrowIfFailed();
 
     /// <summary>
     /// Keeps the node from becoming the leader until it is restarted. A host calls this by itself. Without one, call it before the
     /// <see cref="TransferLeadershipAsync"/> of a shutdown, so that the leadership can return to a preferred node later.
     /// </summary>
-    /// <inheritdoc cref="TrustStorageAsync" path="/exception"/>
+    /// <exception cref="OperationCanceledException">The wait was cancelled; the request may still take effect.</exception>
+    /// <exception cref="ObjectDisposedException">The node had stopped before the call.</exception>
     public Task BeginShutdownAsync(CancellationToken cancellationToken = default) =>
-        Runtime.Operators.Submit(request => new Input.BeginShutdown(request), cancellationToken);
+        Operators.Submit(request => new Input.BeginShutdown(request), cancellationToken);
 
     /// <summary>Runs work while this node is the leader: again in each term and after each failure, one run at a time.</summary>
     /// <param name="work">
@@ -326,7 +340,7 @@ public class RaftNode : IAsyncDisposable
     /// </remarks>
     public async ValueTask DisposeAsync()
     {
-        await (Runtime.Options.Host?.Stop() ?? StopAsync()).ConfigureAwait(false);
+        if (OwnsNode) await (Runtime.Options.Host?.Stop() ?? StopAsync()).ConfigureAwait(false);
         GC.SuppressFinalize(this);
     }
 
@@ -339,10 +353,6 @@ public class RaftNode : IAsyncDisposable
     /// <summary>Makes one attempt of a linearizable read, to see whether the node can serve.</summary>
     internal Task<RequestOutcome<bool>> TryReadAsync(CancellationToken cancellationToken, long deadline = RequestTimeouts.Never) =>
         Runtime.Clients.Confirm(deadline, cancellationToken);
-
-    /// <summary>Ends a pause of a restored cluster. Call it at the leader; it ends like a change of the members.</summary>
-    internal Task<RequestOutcome> EndPauseAsync(ClusterPauses pause, CancellationToken cancellationToken = default) =>
-        Runtime.Operators.Submit(request => new Input.EndPause(request, pause), cancellationToken);
 
     /// <summary>Stops the node as <see cref="DisposeAsync"/> does, but leaves a host's transport and storage open.</summary>
     internal Task StopAsync() => Runtime.StopAsync();

@@ -34,7 +34,7 @@ public sealed class PartExamples
         // example
         await settings.SetAsync("Limits:MaxItems", "10");
 
-        bool isApplied = await settings.ChangeAsync(new SettingsChange()
+        bool isApplied = await settings.TryChangeAsync(new SettingsChange()
             .If("Limits:MaxItems", "10")        // compare-and-set; null means that the key must not exist
             .Set("Limits:MaxItems", "20")
             .Set("Limits:MaxPrice", "500"));    // both or neither

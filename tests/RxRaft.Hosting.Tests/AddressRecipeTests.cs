@@ -37,7 +37,7 @@ public sealed class AddressRecipeTests : IDisposable
         await hosts.StartAll(first);
         hosts.Stop(S3);
         await StartAndAdd(S4);
-        await hosts.AtLeader(leader => leader.TransferLeadershipAsync(S4));
+        await hosts.AtLeader(leader => leader.Operators.TryTransferLeadership(S4));
 
         await hosts.Start(S3, first);
 
@@ -94,7 +94,7 @@ public sealed class AddressRecipeTests : IDisposable
         await hosts.StartAll(first);
         hosts.Destroy(S3);
 
-        await hosts.AtLeader(leader => leader.RemoveMemberAsync(S3));
+        await hosts.AtLeader(leader => leader.Operators.TryRemoveMember(S3));
         await StartAndAdd(new(newId));
 
         await hosts.WaitForVoters(first.Remove(S3).Add(new(newId), address));
@@ -107,12 +107,12 @@ public sealed class AddressRecipeTests : IDisposable
     public async Task Removed_node_learns_of_its_removal_and_can_be_added_again()
     {
         await hosts.StartAll(first);
-        await hosts.AtLeader(leader => leader.TransferLeadershipAsync(S1));
+        await hosts.AtLeader(leader => leader.Operators.TryTransferLeadership(S1));
 
-        await hosts.AtLeader(leader => leader.RemoveMemberAsync(S3));
+        await hosts.AtLeader(leader => leader.Operators.TryRemoveMember(S3));
         await WaitUntil(() => hosts[S3].State is var state
             && (state.Alarms.Exists(alarm => alarm.Kind is AlarmKind.IdentityRejected) || !state.IsVoter));
-        await hosts.AtLeader(leader => leader.AddMemberAsync(S3));
+        await hosts.AtLeader(leader => leader.Operators.TryAddMember(S3));
 
         await hosts.WaitForVoters(first);
     }
@@ -126,7 +126,7 @@ public sealed class AddressRecipeTests : IDisposable
     {
         await hosts.Start(S1, first);
 
-        var outcome = await hosts[S1].ChangeMembershipAsync(new MembershipChange.Add(S4) { Address = given });
+        var outcome = await hosts[S1].Operators.TryChangeMembership(new MembershipChange.Add(S4) { Address = given });
 
         Assert.Equal(new RequestOutcome.Rejected(RejectionCause.InvalidRequest, expected), outcome);
     }
@@ -136,6 +136,6 @@ public sealed class AddressRecipeTests : IDisposable
     private async Task StartAndAdd(NodeId id)
     {
         await hosts.Start(id, NodeMap.Of((id, address)), "Join=true");
-        await hosts.AtLeader(leader => leader.ChangeMembershipAsync(new MembershipChange.Add(id) { Address = address }));
+        await hosts.AtLeader(leader => leader.Operators.TryChangeMembership(new MembershipChange.Add(id) { Address = address }));
     }
 }

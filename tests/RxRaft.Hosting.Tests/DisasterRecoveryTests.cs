@@ -46,10 +46,10 @@ public sealed class DisasterRecoveryTests
     public async Task Backup_keeps_its_snapshot_while_the_node_replaces_it()
     {
         using var hosts = await StartWithOneWrite();
-        Assert.IsType<RequestOutcome.Done>(await hosts[1].TakeSnapshotAsync());
+        Assert.IsType<RequestOutcome.Done>(await hosts[1].Operators.TryTakeSnapshot());
         var backup = await hosts[1].CreateBackupAsync(Cluster);
         await hosts[1].ProposeAsync("b");
-        Assert.IsType<RequestOutcome.Done>(await hosts[1].TakeSnapshotAsync());
+        Assert.IsType<RequestOutcome.Done>(await hosts[1].Operators.TryTakeSnapshot());
         hosts.Stop(1);
 
         Assert.True(DataDirectory.Inspect(hosts.GetPath(1)).Report.SnapshotIndex > backup.Info.LastIndex);
@@ -139,7 +139,7 @@ public sealed class DisasterRecoveryTests
         Directory.Move(copy, hosts.GetPath(3));
         await hosts.Start(3);
         await hosts.WaitFor(3, state => !state.IsVoter);
-        await hosts[3].BootstrapAsync();                                // is rejected, after the earlier writes are durable
+        await hosts[3].Operators.TryBootstrap();                                // is rejected, after the earlier writes are durable
         hosts.Stop(3);
 
         Assert.Contains("is an old copy", (await Assert.ThrowsAsync<StorageUnusableException>(() => hosts.Start(3))).Message);

@@ -29,7 +29,7 @@ public sealed class FailureExitCodeTests : IDisposable
         await host.StartAsync();
         var shutdown = host.WaitForShutdownAsync();
 
-        if (cause == "exception") work.SetException(new RaftRequestException(new RequestOutcome.Unknown()));
+        if (cause == "exception") work.SetException(new RaftRequestException(RequestFailure.Unknown, "timed out"));
         else if (cause == "lost lock") work.SetCanceled(new CancellationToken(canceled: true));
         else host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
         await shutdown.WaitAsync(TestHosts.MaxWait);

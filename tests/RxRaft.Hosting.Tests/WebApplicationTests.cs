@@ -27,7 +27,7 @@ public sealed class WebApplicationTests
         Assert.Equal((HealthStatus.Unhealthy, $"{old} is stopping"), (readiness.Status, readiness.Description));
         await WebHosts.WaitUntil(() => stopping.IsCompleted || hosts.GetNode(old).State.LeaderId.Exists(leader => leader != old));
         Assert.Equal(1, await GetNode(hosts, old).ProposeAsync("a request that was still open"));
-        Assert.IsNotType<RequestOutcome.Done>(await hosts.GetNode(hosts.Ids.First(hosts.IsLeader)).TransferLeadershipAsync(old));
+        Assert.IsNotType<RequestOutcome.Done>(await hosts.GetNode(hosts.Ids.First(hosts.IsLeader)).Operators.TryTransferLeadership(old));
         Assert.False(hosts.IsLeader(old));
         Assert.False(stopping.IsCompleted);
 
@@ -61,7 +61,7 @@ public sealed class WebApplicationTests
         {
             foreach (var node in hosts.Ids) await hosts.Start(node, node == id ? [$"DataDirectory={directory.FullName}"] : []);
             await GetNode(hosts, id).ProposeAsync("a");
-            await hosts.GetNode(id).TakeSnapshotAsync();
+            await hosts.GetNode(id).Operators.TryTakeSnapshot();
             await hosts[id].StopAsync();
             program.IsSlow = true;
 
@@ -92,8 +92,8 @@ public sealed class WebApplicationTests
         Assert.Equal((200, 503), await hosts.Probe(wiped));
         Assert.Matches($"has not accepted {wiped} .*IdentityRejected", (await hosts.CheckReadiness(wiped)).Description);
 
-        await ChangeAtLeader(node => node.RemoveMemberAsync(wiped));
-        await ChangeAtLeader(node => node.AddMemberAsync(wiped));
+        await ChangeAtLeader(node => node.Operators.TryRemoveMember(wiped));
+        await ChangeAtLeader(node => node.Operators.TryAddMember(wiped));
         await hosts.WaitUntilReady(wiped);
 
         Task ChangeAtLeader(Func<RaftNode, Task<RequestOutcome>> change) => WebHosts.WaitUntil(

@@ -76,7 +76,7 @@ public sealed class ElectionMarbleTests : ReactiveTest, IDisposable
     [Fact]
     public void Transfer_needs_no_timeout()
     {
-        At(1000, () => cluster[S1].TransferLeadershipAsync(S2));
+        At(1000, () => cluster[S1].Operators.TryTransferLeadership(S2));
 
         Run().AssertEqual(
             NoLeader(10, term: 0),

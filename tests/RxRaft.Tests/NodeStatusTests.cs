@@ -68,7 +68,7 @@ public sealed class NodeStatusTests
         cluster.GetResult(cluster.Leader.ProposeAsync("a"));
         cluster.AdvanceBy(60);
 
-        cluster.GetResult(cluster.Leader.TakeSnapshotAsync());
+        cluster.GetResult(cluster.Leader.Operators.TryTakeSnapshot());
 
         var status = cluster.Leader.Status;
         Assert.Equal((status.LastIndex, status.LastIndex), (status.SnapshotIndex, status.FirstIndex));

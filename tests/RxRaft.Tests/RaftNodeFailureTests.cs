@@ -25,7 +25,7 @@ public sealed class RaftNodeFailureTests
             $"{leader.Id} has stopped applying, but still votes and replicates: it cannot apply the entry at {index}. "
             + $"Remove the cause and restart it. InsufficientMemoryException: {command} (command: {command})",
             WaitForAlarm(cluster, leader));
-        Assert.IsType<RequestOutcome.Unknown>(cluster.GetException<RaftRequestException>(proposal).Outcome);
+        Assert.Equal(RequestFailure.Unknown, cluster.GetException<RaftRequestException>(proposal).Failure);
         Assert.False(leader.Completion.IsCompleted);
     }
 

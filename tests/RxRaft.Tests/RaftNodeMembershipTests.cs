@@ -36,7 +36,7 @@ public sealed class RaftNodeMembershipTests
         ProposeFifty(cluster);
         var newMember = cluster.Join(4);
 
-        Assert.Equal(Done, cluster.GetResult(cluster.Leader.AddMemberAsync(S4)));
+        Assert.Equal(Done, cluster.GetResult(cluster.Leader.Operators.TryAddMember(S4)));
 
         cluster.RunUntil(() => ThreeNodeCluster.GetAppliedCommands(newMember).Length == 50, "the new member has all commands");
         Assert.Equal(ThreeNodeCluster.GetAppliedCommands(cluster.Leader), ThreeNodeCluster.GetAppliedCommands(newMember));
@@ -74,7 +74,7 @@ public sealed class RaftNodeMembershipTests
         var states = new List<(LogIndex Index, int Count)>();
         using var subscription = newMember.LocalStates.Subscribe(applied => states.Add((applied.Index, applied.State.Count)));
 
-        Assert.Equal(Done, cluster.GetResult(cluster.Leader.AddMemberAsync(S4)));
+        Assert.Equal(Done, cluster.GetResult(cluster.Leader.Operators.TryAddMember(S4)));
         cluster.RunUntil(() => ThreeNodeCluster.GetAppliedCommands(newMember).Length == 50, "the new member has all commands");
 
         Assert.Equal(ThreeNodeCluster.GetAppliedCommands(cluster.Leader), ThreeNodeCluster.GetAppliedCommands(newMember));
@@ -89,7 +89,7 @@ public sealed class RaftNodeMembershipTests
         var cluster = ThreeNodeCluster.StartWithLeader(FrequentSnapshots);
         ProposeFifty(cluster);
         var newMember = cluster.Join(4);
-        cluster.GetResult(cluster.Leader.AddMemberAsync(S4));
+        cluster.GetResult(cluster.Leader.Operators.TryAddMember(S4));
         cluster.RunUntil(() => ThreeNodeCluster.GetAppliedCommands(newMember).Length == 50, "the new member has all commands");
 
         newMember.StopImmediately();
@@ -110,7 +110,7 @@ public sealed class RaftNodeMembershipTests
         var newMember = cluster.Join(4);
         var (atLeader, atFollower, atNewMember) = (Observe(cluster.Leader), Observe(cluster.Follower), Observe(newMember));
 
-        cluster.GetResult(cluster.Leader.AddMemberAsync(S4));
+        cluster.GetResult(cluster.Leader.Operators.TryAddMember(S4));
         cluster.AdvanceBy(200);
 
         string[] configurations =
@@ -128,7 +128,7 @@ public sealed class RaftNodeMembershipTests
     {
         var cluster = ThreeNodeCluster.StartWithLeader();
         var newMember = cluster.Join(4);
-        cluster.GetResult(cluster.Leader.AddMemberAsync(S4));
+        cluster.GetResult(cluster.Leader.Operators.TryAddMember(S4));
         cluster.Isolate(newMember);
         cluster.Isolate(cluster.Follower);
         var proposal = cluster.Leader.ProposeAsync("two of four nodes are not a quorum");
@@ -139,10 +139,10 @@ public sealed class RaftNodeMembershipTests
         Assert.Equal(1, cluster.GetResult(proposal));
         foreach (var node in cluster.Nodes) cluster.Reconnect(node);
         cluster.RunUntil(() => cluster.Nodes.ForAll(node => node.State.LeaderId == cluster.Leader.Id), "all nodes follow one leader");
-        if (cluster.Leader == newMember) cluster.GetResult(newMember.TransferLeadershipAsync(new NodeId(1)));
+        if (cluster.Leader == newMember) cluster.GetResult(newMember.Operators.TryTransferLeadership(new NodeId(1)));
 
         cluster.RunUntil(() => cluster.Leader.State.CommitIndex == cluster.Leader.State.Log.LastIndex, "all entries are committed");
-        Assert.Equal(Done, cluster.GetResult(cluster.Leader.RemoveMemberAsync(S4)));
+        Assert.Equal(Done, cluster.GetResult(cluster.Leader.Operators.TryRemoveMember(S4)));
         cluster.Isolate(newMember);
         cluster.Isolate(cluster.Follower);
         Assert.Equal(2, cluster.GetResult(cluster.Leader.ProposeAsync("two of three nodes are a quorum")));
@@ -154,7 +154,7 @@ public sealed class RaftNodeMembershipTests
     {
         var cluster = ThreeNodeCluster.StartWithLeader();
         var (removed, leader) = (cluster.Follower, cluster.Leader);
-        Assert.Equal(Done, cluster.GetResult(leader.RemoveMemberAsync(removed.Id)));
+        Assert.Equal(Done, cluster.GetResult(leader.Operators.TryRemoveMember(removed.Id)));
         var term = leader.State.CurrentTerm;
 
         cluster.AdvanceBy(5_000);
@@ -170,7 +170,7 @@ public sealed class RaftNodeMembershipTests
         var removed = cluster.Leader;
         cluster.GetResult(removed.ProposeAsync("a"));
 
-        Assert.Equal(Done, cluster.GetResult(removed.RemoveMemberAsync(removed.Id)));
+        Assert.Equal(Done, cluster.GetResult(removed.Operators.TryRemoveMember(removed.Id)));
 
         cluster.RunUntil(() => cluster.Nodes.Exists(node => node != removed && node.State.Role is Role.Leader), "another node is leader");
         Assert.IsNotType<Role.Leader>(removed.State.Role);
@@ -185,7 +185,7 @@ public sealed class RaftNodeMembershipTests
         var cluster = ThreeNodeCluster.StartWithLeader();
         var removed = cluster.Leader;
         cluster.GetResult(removed.ProposeAsync("a"));
-        cluster.GetResult(removed.RemoveMemberAsync(removed.Id));
+        cluster.GetResult(removed.Operators.TryRemoveMember(removed.Id));
         var message = $"Rejected: {removed.Id} is no longer a member of the cluster ({removed.State.Configuration})";
 
         Assert.Equal(message, cluster.GetException<RaftRequestException>(removed.ProposeAsync("b")).Message);
@@ -202,7 +202,7 @@ public sealed class RaftNodeMembershipTests
         var newMember = cluster.Join(4);
         using var cancellation = new CancellationTokenSource();
 
-        var request = cluster.Leader.AddMemberAsync(S4, cancellation.Token);
+        var request = cluster.Leader.Operators.TryAddMember(S4, cancellation.Token);
         cancellation.Cancel();
 
         Assert.True(request.IsCanceled);
@@ -238,12 +238,12 @@ public sealed class RaftNodeMembershipTests
             }, ListStateMachine.Instance);
 
             // The request for a session is pending while the node applies the one from its first run.
-            var added = cluster.Leader.AddMemberAsync(id);
+            var added = cluster.Leader.Operators.TryAddMember(id);
             while (node.State.LeaderId.IsNone) cluster.Scheduler.AdvanceBy(1);
 
             Assert.Equal(run, cluster.GetResult(node.ProposeAsync($"run {run}")));
             cluster.GetResult(added);
-            cluster.GetResult(cluster.Leader.RemoveMemberAsync(id));
+            cluster.GetResult(cluster.Leader.Operators.TryRemoveMember(id));
             node.StopImmediately();
         }
     }

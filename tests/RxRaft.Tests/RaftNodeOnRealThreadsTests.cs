@@ -53,12 +53,12 @@ public sealed class RaftNodeOnRealThreadsTests : IAsyncLifetime
         }, ListStateMachine.Instance);
         var commands = ProposeAtAllNodes("meanwhile", 200);
 
-        await RunAtLeader(leader => leader.AddMemberAsync(S4));
+        await RunAtLeader(leader => leader.Operators.TryAddMember(S4));
         await commands.WaitAsync(Timeout);
         await newMember.Membership.FirstAsync(members => members.IsVoter(S4)).Timeout(Timeout);
         Assert.Equal(400, await newMember.ReadAsync(state => state.Count).WaitAsync(Timeout));
 
-        await RunAtLeader(leader => leader.RemoveMemberAsync(S4));
+        await RunAtLeader(leader => leader.Operators.TryRemoveMember(S4));
         await newMember.DisposeAsync();
         nodes.Remove(S4);
         Assert.Equal(401, await nodes[S1].ProposeAsync("after").WaitAsync(Timeout));

@@ -15,7 +15,7 @@ public sealed class RaftNodeOperatorRequestTests
         var target = cluster.Followers[1];
         cluster.GetResult(cluster.Leader.ProposeAsync("a"));
 
-        Assert.Equal(Done, cluster.GetResult(cluster.Leader.TransferLeadershipAsync(target.Id)));
+        Assert.Equal(Done, cluster.GetResult(cluster.Leader.Operators.TryTransferLeadership(target.Id)));
 
         cluster.RunUntil(() => target.State.Role is Role.Leader, "the target is leader", seconds: 0.1);
         Assert.Equal(2, cluster.GetResult(target.ProposeAsync("b")));
@@ -28,10 +28,10 @@ public sealed class RaftNodeOperatorRequestTests
         var (leader, target) = (cluster.Leader, cluster.Follower);
         cluster.Isolate(target);
 
-        Assert.Equal(new RequestOutcome.Unknown(), cluster.GetResult(leader.TransferLeadershipAsync(target.Id)));  // TimeoutNow was sent
+        Assert.Equal(new RequestOutcome.Unknown(), cluster.GetResult(leader.Operators.TryTransferLeadership(target.Id)));  // TimeoutNow was sent
         Assert.Equal(1, cluster.GetResult(leader.ProposeAsync("a")));
 
-        var outcome = Assert.IsType<RequestOutcome.Rejected>(cluster.GetResult(leader.TransferLeadershipAsync(target.Id)));
+        var outcome = Assert.IsType<RequestOutcome.Rejected>(cluster.GetResult(leader.Operators.TryTransferLeadership(target.Id)));
         Assert.StartsWith($"{target.Id} has not caught up", outcome.Reason, StringComparison.Ordinal);
     }
 
@@ -43,15 +43,15 @@ public sealed class RaftNodeOperatorRequestTests
         var none = NodeSet.Empty;
         var all = cluster.Leader.State.Configuration.Members;
 
-        Assert.Equal("S9 is not a voter (voters S1 S2 S3)", GetReason(cluster, cluster.Leader.TransferLeadershipAsync(new NodeId(9))));
-        Assert.Equal("the transport does not know S9", GetReason(cluster, cluster.Leader.AddMemberAsync(new NodeId(9))));
-        Assert.Equal("the transport does not know S8, S9", GetReason(cluster, cluster.Leader.ChangeMembershipAsync(
+        Assert.Equal("S9 is not a voter (voters S1 S2 S3)", GetReason(cluster, cluster.Leader.Operators.TryTransferLeadership(new NodeId(9))));
+        Assert.Equal("the transport does not know S9", GetReason(cluster, cluster.Leader.Operators.TryAddMember(new NodeId(9))));
+        Assert.Equal("the transport does not know S8, S9", GetReason(cluster, cluster.Leader.Operators.TryChangeMembership(
             new MembershipChange.Replace([.. all, new NodeId(8)], Set(new NodeId(9))))));
-        Assert.Equal("S0 cannot be a member: node ids start at 1", GetReason(cluster, cluster.Leader.AddMemberAsync(new NodeId(0))));
+        Assert.Equal("S0 cannot be a member: node ids start at 1", GetReason(cluster, cluster.Leader.Operators.TryAddMember(new NodeId(0))));
         Assert.Equal("a cluster needs at least one voter",
-            GetReason(cluster, cluster.Leader.ChangeMembershipAsync(new MembershipChange.Replace(none, none))));
+            GetReason(cluster, cluster.Leader.Operators.TryChangeMembership(new MembershipChange.Replace(none, none))));
         Assert.Equal("S3 cannot be both voter and learner",
-            GetReason(cluster, cluster.Leader.ChangeMembershipAsync(new MembershipChange.Replace(all, Set(new NodeId(3))))));
+            GetReason(cluster, cluster.Leader.Operators.TryChangeMembership(new MembershipChange.Replace(all, Set(new NodeId(3))))));
         Assert.Equal("voters S1 S2 S3", $"{cluster.Leader.State.Configuration}");
     }
 
@@ -61,9 +61,9 @@ public sealed class RaftNodeOperatorRequestTests
         var cluster = ThreeNodeCluster.StartWithLeader();
         var leader = cluster.Leader;
         var leaderOnly = new MembershipChange.Replace(Set(leader.Id), NodeSet.Empty);
-        Assert.Equal(Done, cluster.GetResult(leader.ChangeMembershipAsync(leaderOnly)));
+        Assert.Equal(Done, cluster.GetResult(leader.Operators.TryChangeMembership(leaderOnly)));
 
-        Assert.Equal("a cluster needs at least one voter", GetReason(cluster, leader.RemoveMemberAsync(leader.Id)));
+        Assert.Equal("a cluster needs at least one voter", GetReason(cluster, leader.Operators.TryRemoveMember(leader.Id)));
         Assert.Equal(1, cluster.GetResult(leader.ProposeAsync("a")));
     }
 
@@ -73,11 +73,11 @@ public sealed class RaftNodeOperatorRequestTests
         var cluster = ThreeNodeCluster.StartWithLeader();
         cluster.Network.Connect(S4);
 
-        Assert.Equal("S4 did not catch up in time and remains a learner", GetReason(cluster, cluster.Leader.AddMemberAsync(S4)));
+        Assert.Equal("S4 did not catch up in time and remains a learner", GetReason(cluster, cluster.Leader.Operators.TryAddMember(S4)));
         Assert.Equal("voters S1 S2 S3, learners S4", $"{cluster.Leader.State.Configuration}");
 
         cluster.Join(4);
-        Assert.Equal(Done, cluster.GetResult(cluster.Leader.AddMemberAsync(S4)));
+        Assert.Equal(Done, cluster.GetResult(cluster.Leader.Operators.TryAddMember(S4)));
     }
 
     [Fact]
@@ -86,7 +86,7 @@ public sealed class RaftNodeOperatorRequestTests
         var cluster = ThreeNodeCluster.StartWithLeader();
         cluster.Join(4);
 
-        var (first, second) = (cluster.Leader.AddMemberAsync(S4), cluster.Leader.RemoveMemberAsync(cluster.Follower.Id));
+        var (first, second) = (cluster.Leader.Operators.TryAddMember(S4), cluster.Leader.Operators.TryRemoveMember(cluster.Follower.Id));
 
         Assert.StartsWith("another membership change is in progress", GetReason(cluster, second), StringComparison.Ordinal);
         Assert.Equal(Done, cluster.GetResult(first));
@@ -99,9 +99,9 @@ public sealed class RaftNodeOperatorRequestTests
         cluster.Network.Connect(S4);
         var notLeader = new RequestOutcome.NotLeader(cluster.Leader.Id);
 
-        Assert.Equal(notLeader, cluster.GetResult(cluster.Follower.AddMemberAsync(S4)));
-        Assert.Equal(notLeader, cluster.GetResult(cluster.Follower.RemoveMemberAsync(cluster.Leader.Id)));
-        Assert.Equal(notLeader, cluster.GetResult(cluster.Follower.TransferLeadershipAsync(cluster.Follower.Id)));
+        Assert.Equal(notLeader, cluster.GetResult(cluster.Follower.Operators.TryAddMember(S4)));
+        Assert.Equal(notLeader, cluster.GetResult(cluster.Follower.Operators.TryRemoveMember(cluster.Leader.Id)));
+        Assert.Equal(notLeader, cluster.GetResult(cluster.Follower.Operators.TryTransferLeadership(cluster.Follower.Id)));
     }
 
     private static string GetReason(ThreeNodeCluster cluster, Task<RequestOutcome> request) =>

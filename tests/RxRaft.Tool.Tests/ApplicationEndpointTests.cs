@@ -127,7 +127,7 @@ public sealed class ApplicationEndpointTests : IAsyncLifetime
     [InlineData(RejectionCause.QueryFailed, "RaftFeedEventFailed RaftFeedResetFailed")]
     public async Task Rejected_feed_is_logged_once_for_all_browsers_and_tried_again_later(RejectionCause cause, string logged)
     {
-        feed.Writer.Complete(new RaftRequestException(new RequestOutcome.Rejected(cause, "secret")));
+        feed.Writer.Complete(new RaftRequestException(cause, "secret"));
 
         for (var browser = 0; browser < 3; browser++)
             Assert.Equal("retry: 1000\n\nretry: 5000\n\n", await http.GetStringAsync($"/events?after={At(5)}"));
@@ -203,10 +203,10 @@ public sealed class ApplicationEndpointTests : IAsyncLifetime
     {
         Assert.Equal("503 Rejected LowDiskSpace", await Ask(Reject(RejectionCause.LowDiskSpace)));
         Assert.Equal("413 Rejected TooLarge", await Ask(Reject(RejectionCause.TooLarge)));
-        Assert.Equal("503 Unknown ", await Ask(new RaftRequestException(new RequestOutcome.Unknown { TimeoutCause = "secret" })));
+        Assert.Equal("503 Unknown ", await Ask(new RaftRequestException(RequestFailure.Unknown, "secret")));
         Assert.Equal("409 Applied ", await Ask(new ResultLostException("secret")));
 
-        static RaftRequestException Reject(RejectionCause cause) => new(new RequestOutcome.Rejected(cause, "secret"));
+        static RaftRequestException Reject(RejectionCause cause) => new(cause, "secret");
 
         async Task<string> Ask(Exception thrown)
         {

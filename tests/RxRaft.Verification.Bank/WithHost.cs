@@ -76,7 +76,7 @@ internal static class WithHost
                 await operation();
                 return;
             }
-            catch (RaftOperationException) when (attempt < 300)
+            catch (RaftRequestException) when (attempt < 300)
             {
                 await Observable.Timer(TimeSpan.FromMilliseconds(100));
             }

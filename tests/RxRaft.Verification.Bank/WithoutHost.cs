@@ -16,7 +16,7 @@ internal static class WithoutHost
             using var journal = Journal.Open(Path.Combine(folder, "journal"));
             await using var node = RaftNode.Start(CreateOptions(storage) with { Journal = journal }, new Bank());
             Require(await node.ProposeAsync(new Deposit("ada", 100)) == balance, $"a balance of {balance}");
-            Require(await node.TakeSnapshotAsync() is RequestOutcome.Done, "a snapshot");
+            await node.TakeSnapshotAsync();
         }
     }
 
@@ -43,7 +43,7 @@ internal static class WithoutHost
             Require(mixture.BehindInterface is ImmutableList<int> and [2], "the class behind an interface");
             Require(mixture.Map[3].Amount == 3 && mixture.Last.Case is Deposit("bob", 4), "the collections of LanguageExt");
             Require(mixture.Tuple == (5, "five"), "a tuple");
-            Require(await node.TakeSnapshotAsync() is RequestOutcome.Done, "a snapshot of the collections");
+            await node.TakeSnapshotAsync();
         }
     }
 

@@ -82,7 +82,7 @@ internal sealed class Worker(
         var old = (await settings.ReadAsync()).GetValueOrDefault("Counter:Value");
         var next = $"{long.Parse(old ?? "0", CultureInfo.InvariantCulture) + 1}";
         var change = new SettingsChange().If("Counter:Value", old).Set("Counter:Value", next).Set("Counter:Copy", next);
-        return await settings.ChangeAsync(change) ? Results.Text(next) : Results.Conflict();
+        return await settings.TryChangeAsync(change) ? Results.Text(next) : Results.Conflict();
     }
 
     /// <returns>The number of commands with a result. The others have timed out, since they all wait at once.</returns>

@@ -141,7 +141,7 @@ internal sealed class LocalNode : IAsyncDisposable
         {
             await node.TransferLeadershipAsync(candidates[0], timeout.Token).ConfigureAwait(false);
         }
-        catch (Exception exception) when (exception is OperationCanceledException or ObjectDisposedException)
+        catch (Exception exception) when (exception is OperationCanceledException or ObjectDisposedException or RaftRequestException)
         {
             Report($"Leadership transfer to {candidates[0]} not completed in time", Severity.Warning);
         }
@@ -195,16 +195,19 @@ internal sealed class LocalNode : IAsyncDisposable
         NodeCommand.ReadCount =>
             Invariant($"{await node.ReadAsync(current => current, stopping.Token).ConfigureAwait(false)}"),
         NodeCommand.ShowState => $"{GetStatus()}",
-        NodeCommand.TransferLeadership(var target) => NodeEvents.Describe(
-            await node.TransferLeadershipAsync(target, stopping.Token).ConfigureAwait(false)),
-        NodeCommand.AddMember(var member) => NodeEvents.Describe(
-            await node.AddMemberAsync(member, stopping.Token).ConfigureAwait(false)),
-        NodeCommand.RemoveMember(var member) => NodeEvents.Describe(
-            await node.RemoveMemberAsync(member, stopping.Token).ConfigureAwait(false)),
+        NodeCommand.TransferLeadership(var target) => await DescribeAsync(node.TransferLeadershipAsync(target, stopping.Token)).ConfigureAwait(false),
+        NodeCommand.AddMember(var member) => await DescribeAsync(node.AddMemberAsync(member, stopping.Token)).ConfigureAwait(false),
+        NodeCommand.RemoveMember(var member) => await DescribeAsync(node.RemoveMemberAsync(member, stopping.Token)).ConfigureAwait(false),
         NodeCommand.SetPeerAddress(var peer, var address) => SetPeerAddress(peer, address),
         NodeCommand.Quit => "the node is stopping",
         _ => throw new InvalidOperationException($"Unknown command: {command}"),
     };
+
+    private static async Task<string> DescribeAsync(Task change)
+    {
+        await change.ConfigureAwait(false);
+        return "done";
+    }
 
     /// <summary>Proposes a number of commands, all at once, and returns the count after the last of them.</summary>
     private async Task<long> ProposeAsync(int times) =>

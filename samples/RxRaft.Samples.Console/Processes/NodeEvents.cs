@@ -65,17 +65,6 @@ internal static class NodeEvents
     public static EventLine CommandCompleted(TimeSpan at, NodeId self, NodeCommand command, string result) =>
         new(at, self, $"=> {command}: {ToSingleLine(result)}", Severity.Information, command.GetType().Name);
 
-    public static string Describe(RequestOutcome outcome) => outcome switch
-    {
-        RequestOutcome.Done => "done",
-        RequestOutcome.NotLeader(var leader) => leader.Match(
-            node => $"not done, only the leader can do this: {node}", () => "not done, there is no leader"),
-        RequestOutcome.Busy(var limit) => $"not done, a limit is reached: {limit}",
-        RequestOutcome.Unknown => "outcome unknown, it may have been done",
-        RequestOutcome.Rejected(_, var reason) => $"not done, {reason}",
-        _ => throw new InvalidOperationException($"Unknown outcome: {outcome}"),
-    };
-
     /// <summary>Returns the message of an exception in one line, without the name of a method's parameter.</summary>
     public static string GetMessage(Exception exception) => ToSingleLine(exception.Message.Split(" (Parameter")[0]);
 

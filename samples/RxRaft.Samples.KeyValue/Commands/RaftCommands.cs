@@ -55,10 +55,10 @@ internal static class RaftCommands
             await change(session.Server.Operations, token).ConfigureAwait(false);
             return Reply.Ok;
         }
-        catch (RaftOperationException error)
+        catch (RaftRequestException error)
         {
-            var kind = error.Failure == RaftOperationFailure.Unknown ? "UNKNOWN"
-                : error.Failure == RaftOperationFailure.Unavailable ? "TRYAGAIN"
+            var kind = error.Failure == RequestFailure.Unknown ? "UNKNOWN"
+                : error.Failure == RequestFailure.Unavailable ? "TRYAGAIN"
                 : "ERR";
             return new Reply.Error($"{kind} {AddAdvice(error.Message)}");
         }

@@ -29,9 +29,9 @@ internal static class StoreRequests
         {
             return CreateUnknownError($"no answer within {FormatTimeout(node)}");
         }
-        catch (RaftRequestException failure) when (failure.Outcome is RequestOutcome.Rejected(_, var reason))
+        catch (RaftRequestException failure) when (failure.IsRetrySafe)
         {
-            return Reply.GenericError($"nothing was written: {reason}");
+            return Reply.GenericError($"nothing was written: {failure.Message}");
         }
         catch (RaftRequestException)
         {

@@ -192,11 +192,11 @@ internal sealed class GoldenInterpreter(
             if (!startedNodes.Contains(voter)) Start(voter);
         ReportResult(
             node, $"change members to {TextFormat.Nodes(voters)}",
-            leader.ChangeMembershipAsync(new MembershipChange.Replace(NodeSet.From(voters), NodeSet.Empty)), DescribeOutcome);
+            leader.Operators.TryChangeMembership(new MembershipChange.Replace(NodeSet.From(voters), NodeSet.Empty)), DescribeOutcome);
     };
 
     private Action TransferLeadership(SimulatedCluster cluster, NodeId from, NodeId to) => () => ReportResult(
-        from, $"transfer leadership to {to}", cluster[from].TransferLeadershipAsync(to), DescribeOutcome);
+        from, $"transfer leadership to {to}", cluster[from].Operators.TryTransferLeadership(to), DescribeOutcome);
 
     private static string DescribeOutcome(RequestOutcome outcome) => outcome switch
     {

@@ -28,7 +28,7 @@ internal static class DashboardEndpoints
     private static readonly FrozenDictionary<string, IResult> Files = typeof(DashboardEndpoints).Assembly.GetManifestResourceNames()
         .ToFrozenDictionary(name => name.Replace('\\', '/'), LoadFile);
 
-    /// <exception cref="RaftOperationException">The node has not started.</exception>
+    /// <exception cref="RaftRequestException">The node has not started.</exception>
     public static async Task<IResult> GetPage(
         IServiceProvider nodeServices, Func<HttpContext, Task<bool>> maySeeParts, HttpContext http, CancellationToken aborted)
     {

@@ -42,9 +42,9 @@ internal sealed class FeedEndpoint<TState, TCommand, TResult>(
         {
             // The browser is gone, or shall reconnect.
         }
-        catch (RaftRequestException failure) when (failure.Outcome is RequestOutcome.Rejected(RejectionCause.TooManySubscribers, var why))
+        catch (RaftRequestException failure) when (failure.Cause == RejectionCause.TooManySubscribers)
         {
-            log.OnRefused(why);
+            log.OnRefused(failure.Message);
             events.DelayReconnection();
         }
     }
@@ -82,7 +82,7 @@ internal sealed class FeedEndpoint<TState, TCommand, TResult>(
                 if (events.IsFull) await events.FlushAsync(end.Token).ConfigureAwait(false);
             }
         }
-        catch (RaftRequestException failure) when (failure.Outcome is RequestOutcome.Rejected(RejectionCause.QueryFailed, _))
+        catch (RaftRequestException failure) when (failure.Cause == RejectionCause.QueryFailed)
         {
             return Recover(failure, after, events);         // a filter has thrown, or a remote client cannot read the item
         }

@@ -5,7 +5,7 @@ namespace RxRaft;
 /// The node halts.
 /// </summary>
 /// <remarks>Problems that are normal in operation are inputs and reasons, never this exception.</remarks>
-public sealed class InvariantViolationException : Exception
+public sealed class InvariantViolationException : RaftException
 {
     internal InvariantViolationException(string rule) : base($"Invariant violated: {rule}") => Rule = rule;
 

@@ -1,10 +1,11 @@
-namespace RxRaft;
+namespace RxRaft.Protocol;
 
 /// <summary>The id of a client's session with the cluster.</summary>
 /// <param name="Value">
 /// The index of the log entry that opened the session; 0 means no session. For a part, the highest byte is the number of that part.
 /// </param>
 /// <remarks>§6.3.</remarks>
+[Experimental("RXRAFT001")]
 public readonly record struct SessionId(ulong Value) : IComparable<SessionId>
 {
     /// <summary>No session. A command without a session may be applied twice if it is retried.</summary>

@@ -1,11 +1,11 @@
 namespace RxRaft;
 
-/// <summary>Why a request was rejected. Programs decide by this; <see cref="RequestOutcome.Rejected.Reason"/> is for people.</summary>
+/// <summary>Why a request was rejected. Programs decide by this; the message is for people.</summary>
 /// <remarks>The numbers are part of the formats of messages and snapshots, and must not change.</remarks>
 public enum RejectionCause
 {
-    /// <summary>A later version of RxRaft has sent a cause that this one does not know.</summary>
-    Other = 0,
+    /// <summary>No other value applies, or a later version of RxRaft has sent a cause that this one does not know.</summary>
+    Unspecified = 0,
 
     /// <summary>The request can never succeed as it is: for example, its id, address or query is unknown, or no voter is left.</summary>
     InvalidRequest = 1,
@@ -63,7 +63,7 @@ public enum RejectionCause
 
     /// <summary>
     /// An attempt came so late that the cluster may have forgotten an earlier request with its idempotency key. That request may have been
-    /// applied, so <c>ProposeAsync</c> reports <see cref="RequestOutcome.Unknown"/> instead. Do not repeat it.
+    /// applied, so <c>ProposeAsync</c> reports an unknown outcome instead. Do not repeat it.
     /// </summary>
     IdempotencyKeyExpired = 19,
 
@@ -94,4 +94,13 @@ public enum RejectionCause
 
     /// <summary>The state machine is new: a member lacks it, or the upgrade is held. Repeat the request after the upgrade.</summary>
     PartNotActive = 60,
+
+    /// <summary>An id, an address or a setting that an operator has given is malformed.</summary>
+    InvalidValue = 70,
+
+    /// <summary>The node that an operator has named is not a member.</summary>
+    UnknownMember = 71,
+
+    /// <summary>A condition of a change of the settings does not hold. Read them again.</summary>
+    ConditionFailed = 72,
 }

@@ -1,11 +1,12 @@
 using System.Collections.Generic;
 
-namespace RxRaft;
+namespace RxRaft.Protocol;
 
 /// <summary>The outcome of a request as reported by the node, not by the state machine.</summary>
 /// <remarks>
 /// §6. An outcome describes a single attempt. It does not say what happened to other attempts of the same request.
 /// </remarks>
+[Experimental("RXRAFT001")]
 public abstract record RequestOutcome
 {
     private RequestOutcome() { }
@@ -54,6 +55,7 @@ public abstract record RequestOutcome
 /// <summary>The outcome of a command.</summary>
 /// <typeparam name="TResult">The result type of the state machine.</typeparam>
 /// <remarks>§6. An outcome describes a single attempt. It does not say what happened to other attempts of the same command.</remarks>
+[Experimental("RXRAFT001")]
 public abstract record RequestOutcome<TResult>
 {
     private RequestOutcome() { }

@@ -61,7 +61,7 @@ public enum SwarmJudge
 }
 
 /// <summary>Reports a broken rule of a <see cref="Swarm"/>. The message has the seed, and the troubles that matter.</summary>
-public sealed class SwarmFailedException : Exception
+public sealed class SwarmFailedException : RaftException
 {
     internal SwarmFailedException(string story, SwarmFailure failure) : base(story) => Failure = failure;
 

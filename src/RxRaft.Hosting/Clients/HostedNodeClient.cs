@@ -146,10 +146,8 @@ internal sealed class HostedNodeClient<TState, TCommand, TResult>(
         }
         catch (TimeoutException)
         {
-            throw new RaftRequestException(new RequestOutcome.Unknown
-            {
-                TimeoutCause = "the node has not started: start the host, and use the node in StartAsync of a service or later",
-            });
+            throw RaftRequestException.ForTimeout(
+                "the node has not started: start the host, and use the node in StartAsync of a service or later", mayHaveEffect: false);
         }
 
         return StartedNode ?? throw new ObjectDisposedException(nameof(RaftNode), "The host was disposed before its node had started");

@@ -9,9 +9,9 @@ internal sealed class HostedOperators(
 {
     private OperatorRequestHandler? handler;
 
-    /// <exception cref="RaftOperationException">The node has not started.</exception>
+    /// <exception cref="RaftRequestException">The node has not started.</exception>
     public OperatorRequestHandler Handler =>
-        handler ?? throw new RaftOperationException(RaftOperationFailure.Unavailable, "The node has not started: try again");
+        handler ?? throw new RaftRequestException(RequestFailure.Unavailable, "The node has not started: try again");
 
     public void Start(RunningNode running)
     {

@@ -37,27 +37,21 @@ internal sealed record OperatorRequest(
 /// <param name="History">The sender's history, if it was requested.</param>
 /// <param name="Cause">The cause, if the leader has rejected the request.</param>
 internal sealed record OperatorReply(
-    RaftOperationFailure? Failure = null, string? Message = null, ClusterStatus? Status = null, HistoryReport? History = null,
+    RequestFailure? Failure = null, string? Message = null, ClusterStatus? Status = null, HistoryReport? History = null,
     RejectionCause? Cause = null)
 {
     /// <summary>Comes with the status, if the sender has a leader.</summary>
     public AvailabilityReport? Availability { get; init; }
 
-    public static OperatorReply From(RequestOutcome outcome) => outcome switch
-    {
-        RequestOutcome.Done => new(),
-        RequestOutcome.Rejected(var cause, var reason) => new(RaftOperationFailure.Rejected, $"Rejected: {reason}", Cause: cause),
-        RequestOutcome.NotLeader => new(RaftOperationFailure.Unavailable, "The leader has changed: try again"),
-        RequestOutcome.Busy(var limit) => new(RaftOperationFailure.Unavailable, $"The node has reached {limit}: try again"),
-        RequestOutcome.Unknown => CreateUnknown("The request was interrupted or not confirmed in time"),
-        _ => throw Unreachable.Case(outcome),
-    };
+    public static OperatorReply From(RequestOutcome outcome) =>
+        outcome.FindFailure() is { } failure ? new(failure.Failure, failure.Message, Cause: failure.Rejection?.Cause) : new();
 
     public static OperatorReply CreateUnknown(string cause) =>
-        new(RaftOperationFailure.Unknown, $"{cause}, so the outcome is unknown: look at the status before you try again");
+        new(RequestFailure.Unknown, $"{cause}, so the outcome is unknown: look at the status before you try again");
 
     public void ThrowIfFailed()
     {
-        if (Failure is { } failure) throw new RaftOperationException(failure, Message ?? $"{failure}") { Cause = Cause };
+        if (Cause is { } cause) throw new RaftRequestException(cause, Message ?? $"{cause}");
+        if (Failure is { } failure) throw new RaftRequestException(failure, Message ?? $"{failure}");
     }
 }

@@ -29,22 +29,22 @@ internal sealed class OperatorRequestHandler(RaftNode node, StatusCollector stat
         if (state.Role is not Role.Leader || state.CurrentTerm.Value != request.Term)
             return OperatorReply.From(new RequestOutcome.NotLeader(state.LeaderId));
         if (!state.Configuration.MemberSet.Contains(from))
-            return new(RaftOperationFailure.Unavailable, $"{from} is not a member: send the request to one of {state.Configuration}");
+            return new(RequestFailure.Unavailable, $"{from} is not a member: send the request to one of {state.Configuration}");
 
         // Also the leader's own changes count, such as the promotion of a node that joins. They end within a few round trips.
         if (state.Configuration is ClusterConfiguration.Joint || state.Log.ConfigurationIndex > state.CommitIndex)
-            return new(RaftOperationFailure.Unavailable, $"Another membership change is in progress ({state.Configuration}): try again");
+            return new(RequestFailure.Unavailable, $"Another membership change is in progress ({state.Configuration}): try again");
 
         try
         {
             var reply = await DispatchAsync(state, request).ConfigureAwait(false);
-            if (reply.Failure != RaftOperationFailure.Unavailable)          // those are repeated many times per second
+            if (reply.Failure != RequestFailure.Unavailable)          // those are repeated many times per second
                 logger.OperatorRequestEnded(node.Id, $"{request}", from, reply.Message ?? "done");
             return reply;
         }
         catch (ObjectDisposedException)
         {
-            return new(RaftOperationFailure.Unavailable, $"The leader {node.Id} has stopped: try again");
+            return new(RequestFailure.Unavailable, $"The leader {node.Id} has stopped: try again");
         }
     }
 
@@ -54,7 +54,7 @@ internal sealed class OperatorRequestHandler(RaftNode node, StatusCollector stat
         switch (request.Operation)
         {
             case OperatorRequest.Add when await FindVoterProblemAsync(state, target, request.Address).ConfigureAwait(false) is { } problem:
-                return new(RaftOperationFailure.Rejected, $"{target} is already a voter, {problem} remove it first, then add it again");
+                return new(RequestFailure.Rejected, $"{target} is already a voter, {problem} remove it first, then add it again");
             case OperatorRequest.Add:
                 return await ChangeAsync(new MembershipChange.Add(target) { Address = request.Address }).ConfigureAwait(false);
             case OperatorRequest.AddLearner:
@@ -67,31 +67,32 @@ internal sealed class OperatorRequestHandler(RaftNode node, StatusCollector stat
             case OperatorRequest.Transfer when request.Node is null:
                 return ShutdownTransfer.SelectTarget(state, tried: []).Case is NodeId best
                     ? await TransferAsync(best).ConfigureAwait(false)
-                    : new(RaftOperationFailure.Rejected, $"No other voter can take over from {node.Id}: start or add one first");
+                    : new(RequestFailure.Rejected, $"No other voter can take over from {node.Id}: start or add one first");
             case OperatorRequest.Remove or OperatorRequest.Transfer:
-                return new(RaftOperationFailure.NotMember, $"{target} is not a member: the members are {members}");
+                return new(
+                    RequestFailure.Rejected, $"{target} is not a member: the members are {members}", Cause: RejectionCause.UnknownMember);
             case OperatorRequest.StartOutbox:
-                return ToReply(await node.EndPauseAsync(ClusterPauses.Outbox).ConfigureAwait(false));
+                return ToReply(await node.Operators.TryEndPause(ClusterPauses.Outbox).ConfigureAwait(false));
             case OperatorRequest.ConfirmRestore:
-                return ToReply(await node.EndPauseAsync(ClusterPauses.Service).ConfigureAwait(false));
+                return ToReply(await node.Operators.TryEndPause(ClusterPauses.Service).ConfigureAwait(false));
             case OperatorRequest.FinishUpgrade:
-                return ToReply(await node.FinishUpgradeAsync().ConfigureAwait(false));
+                return ToReply(await node.Operators.TryFinishUpgrade().ConfigureAwait(false));
             default:
-                return new(RaftOperationFailure.Rejected, $"The leader {node.Id} does not know this operation: upgrade it");
+                return new(RequestFailure.Rejected, $"The leader {node.Id} does not know this operation: upgrade it");
         }
     }
 
     private async Task<OperatorReply> ChangeAsync(MembershipChange change) =>
-        ToReply(await node.ChangeMembershipAsync(change).ConfigureAwait(false));
+        ToReply(await node.Operators.TryChangeMembership(change).ConfigureAwait(false));
 
     /// <remarks>The leader may start a change or transfer of its own at any time, so only its answer shows that one runs.</remarks>
     private static OperatorReply ToReply(RequestOutcome change) =>
         change is RequestOutcome.Rejected(RejectionCause.ChangeInProgress, var reason)
-            ? new(RaftOperationFailure.Unavailable, $"The leader is busy, so try again: {reason}")
+            ? new(RequestFailure.Unavailable, $"The leader is busy, so try again: {reason}")
             : OperatorReply.From(change);
 
     private async Task<OperatorReply> TransferAsync(NodeId target) =>
-        ToReply(await node.TransferLeadershipAsync(target).ConfigureAwait(false));
+        ToReply(await node.Operators.TryTransferLeadership(target).ConfigureAwait(false));
 
     /// <remarks>Adding a voter again would succeed without an effect, and hide that a wiped node counts in no quorum.</remarks>
     private async Task<string?> FindVoterProblemAsync(NodeState state, NodeId voter, string? address)

@@ -26,19 +26,19 @@ public sealed class RaftOperations
 
     private RaftNode Node => Handler.Node is { Completion.IsCompleted: false } node
         ? node
-        : throw new RaftOperationException(RaftOperationFailure.Unavailable, $"{host.Node.Id} has stopped: try another node");
+        : throw new RaftRequestException(RequestFailure.Unavailable, $"{host.Node.Id} has stopped: try another node");
 
     /// <summary>Describes this node and all members. Needs no leader, and waits at most a second for the other nodes.</summary>
-    /// <exception cref="RaftOperationException">The node has not started.</exception>
+    /// <exception cref="RaftRequestException">The node has not started.</exception>
     public async Task<ClusterStatus> GetStatusAsync(CancellationToken cancellationToken = default) =>
         await Handler.Status.CollectAsync(cancellationToken).ConfigureAwait(false);
 
     /// <summary>Checks that the cluster would keep working if a node stopped now. Asks all members, and changes nothing.</summary>
     /// <param name="id">The node; null for this one.</param>
     /// <param name="cancellationToken">Ends the wait, which takes at most a second.</param>
-    /// <exception cref="RaftOperationException">
-    /// <see cref="RaftOperationFailure.Rejected"/> if the other voters would be no quorum of available ones; the message names those
-    /// that are missing. <see cref="RaftOperationFailure.Unavailable"/> without a leader. <see cref="RaftOperationFailure.NotMember"/>
+    /// <exception cref="RaftRequestException">
+    /// <see cref="RequestFailure.Rejected"/> if the other voters would be no quorum of available ones; the message names those
+    /// that are missing. <see cref="RequestFailure.Unavailable"/> without a leader. <see cref="RejectionCause.UnknownMember"/>
     /// if another node is named that has never been a member.
     /// </exception>
     /// <remarks>It reserves nothing: two nodes that ask at the same time may both succeed, so stop one at a time.</remarks>
@@ -46,20 +46,20 @@ public sealed class RaftOperations
     {
         var node = id ?? Node.Id;
         var tolerance = await Handler.Status.CollectToleranceAsync(cancellationToken).ConfigureAwait(false)
-            ?? throw new RaftOperationException(RaftOperationFailure.Unavailable, $"There is no leader: {Node.DescribeDelay()}");
-        if (tolerance.FindObstacleToStop(node) is { } obstacle) throw new RaftOperationException(RaftOperationFailure.Rejected, obstacle);
+            ?? throw new RaftRequestException(RequestFailure.Unavailable, $"There is no leader: {Node.DescribeDelay()}");
+        if (tolerance.FindObstacleToStop(node) is { } obstacle) throw new RaftRequestException(RequestFailure.Rejected, obstacle);
 
         // A wrong id in a script must not count as permission.
         var members = Node.State.Configuration;
         if (node != Node.Id && !members.MemberSet.Contains(node) && !members.Metadata.Removed.Contains(node))
-            throw new RaftOperationException(RaftOperationFailure.NotMember, $"{node} is not a member: the members are {members}");
+            throw new RaftRequestException(RejectionCause.UnknownMember, $"{node} is not a member: the members are {members}");
     }
 
     /// <summary>Adds a running node as a voter. It first catches up as a learner, for up to ten election timeouts (§4.2.1).</summary>
     /// <param name="id">The node.</param>
     /// <param name="address">Its Raft address as host:port; null if the leader knows it. For a member, it replaces the old one.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    /// <exception cref="RaftOperationException">The request has failed.</exception>
+    /// <exception cref="RaftRequestException">The request has failed.</exception>
     public Task AddMemberAsync(NodeId id, string? address = null, CancellationToken cancellationToken = default) =>
         ExecuteAtLeaderAsync(new(OperatorRequest.Add, id.Value, address), cancellationToken);
 
@@ -70,14 +70,14 @@ public sealed class RaftOperations
 
     /// <summary>Removes a member, which may be dead or the leader (§4.2.2). Succeeds if it was removed before.</summary>
     /// <remarks>Workers in its process first get up to 3 s to hand their partitions over.</remarks>
-    /// <exception cref="RaftOperationException">The request has failed.</exception>
+    /// <exception cref="RaftRequestException">The request has failed.</exception>
     public Task RemoveMemberAsync(NodeId id, CancellationToken cancellationToken = default) =>
         ExecuteAtLeaderAsync(new(OperatorRequest.Remove, id.Value), cancellationToken);
 
     /// <summary>Makes a voter the leader (§3.10). It stays the leader although other voters have a higher priority.</summary>
     /// <param name="target">Null for the best other voter: by its priority, and then by its log.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    /// <exception cref="RaftOperationException">The request has failed.</exception>
+    /// <exception cref="RaftRequestException">The request has failed.</exception>
     public Task TransferLeadershipAsync(NodeId? target = null, CancellationToken cancellationToken = default) =>
         ExecuteAtLeaderAsync(new(OperatorRequest.Transfer, target?.Value), cancellationToken);
 
@@ -86,7 +86,7 @@ public sealed class RaftOperations
     /// First make sure that neither the old cluster nor another restore of it serves the same clients. Never call it at every start.
     /// Until the other nodes join, acknowledged writes are on fewer disks than usual.
     /// </remarks>
-    /// <exception cref="RaftOperationException">The request has failed.</exception>
+    /// <exception cref="RaftRequestException">The request has failed.</exception>
     public Task ConfirmRestoreAsync(CancellationToken cancellationToken = default) =>
         ExecuteAtLeaderAsync(new(OperatorRequest.ConfirmRestore), cancellationToken);
 
@@ -94,7 +94,7 @@ public sealed class RaftOperations
     /// Activates the feature levels and parts that <see cref="ProtocolOptions.FeatureLevelLimit"/> holds back, without a restart.
     /// <b>The previous release cannot run after that.</b> The limit stays, and holds the next release.
     /// </summary>
-    /// <exception cref="RaftOperationException">
+    /// <exception cref="RaftRequestException">
     /// The request has failed, for example because a member has an older program or is down, or because <c>UpgradeState</c> fails.
     /// </exception>
     public Task FinishUpgradeAsync(CancellationToken cancellationToken = default) =>
@@ -102,42 +102,43 @@ public sealed class RaftOperations
 
     /// <summary>Starts the outboxes of a cluster that was restored under another name. Does nothing if they are not paused.</summary>
     /// <remarks>All items that wait are then done, also those that the original cluster has done since the backup.</remarks>
-    /// <exception cref="RaftOperationException">The request has failed.</exception>
+    /// <exception cref="RaftRequestException">The request has failed.</exception>
     public Task StartOutboxAsync(CancellationToken cancellationToken = default) =>
         ExecuteAtLeaderAsync(new(OperatorRequest.StartOutbox), cancellationToken);
 
     /// <summary>Takes a snapshot at this node, which shortens its log (§5.1). Needs no leader.</summary>
-    /// <exception cref="RaftOperationException">The request has failed.</exception>
+    /// <exception cref="RaftRequestException">The request has failed.</exception>
     public async Task TakeSnapshotAsync(CancellationToken cancellationToken = default) =>
-        OperatorReply.From(await Node.TakeSnapshotAsync(cancellationToken).ConfigureAwait(false)).ThrowIfFailed();
+        await Node.TakeSnapshotAsync(cancellationToken).ConfigureAwait(false);
 
     /// <summary>Takes a backup from this node, with every write that was acknowledged before the call.</summary>
     /// <param name="allowStale">Takes the node's whole log instead, without a leader: see <see cref="BackupInfo.MayBeStale"/>.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    /// <exception cref="RaftOperationException">The request has failed.</exception>
+    /// <exception cref="RaftRequestException">The request has failed.</exception>
     public async Task<Backup> CreateBackupAsync(bool allowStale = false, CancellationToken cancellationToken = default)
     {
+        var node = Node;
         try
         {
-            return await Node.CreateBackupAsync(new(Handler.Status.Cluster), allowStale, cancellationToken).ConfigureAwait(false);
+            return await node.CreateBackupAsync(new(Handler.Status.Cluster), allowStale, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is RaftRequestException or ObjectDisposedException)
         {
-            throw new RaftOperationException(RaftOperationFailure.Unavailable, $"{Node.Id} cannot take a backup: {Node.DescribeDelay()}"
+            throw new RaftRequestException(RequestFailure.Unavailable, $"{Node.Id} cannot take a backup: {Node.DescribeDelay()}"
                 + (allowStale || Node.State.HasNeverJoined ? "" : ". A stale backup (--stale) needs no leader"));
         }
     }
 
     /// <summary>Creates an empty cluster without the listed nodes that do not answer: see <see cref="RaftNode.BootstrapAsync"/>.</summary>
-    /// <exception cref="RaftOperationException">The request has failed.</exception>
+    /// <exception cref="RaftRequestException">The request has failed.</exception>
     public async Task BootstrapAsync(CancellationToken cancellationToken = default) =>
-        OperatorReply.From(await Node.BootstrapAsync(cancellationToken).ConfigureAwait(false)).ThrowIfFailed();
+        await Node.BootstrapAsync(cancellationToken).ConfigureAwait(false);
 
     /// <summary>Ends the lease of a lock or of a worker, such as one that hangs. <c>rxraft parts</c> shows the ids.</summary>
     /// <param name="part">The name of its part, such as <c>locks</c> or <c>workers</c>.</param>
     /// <param name="lease">Its id.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    /// <exception cref="RaftOperationException">The request has failed, or there is no such lease.</exception>
+    /// <exception cref="RaftRequestException">The request has failed, or there is no such lease.</exception>
     /// <remarks>
     /// The holder loses it at its next renewal. The next holder starts only when the old one has released it, or when it has expired, so
     /// at most about one lifetime after this returns. Work that ignores its token is then kept out only by the fencing token.
@@ -147,12 +148,12 @@ public sealed class RaftOperations
         ArgumentNullException.ThrowIfNull(part);
         var name = Handshake.SanitizeForLog(part);
         var revoke = Node.Runtime.Options.Parts.FirstOrDefault(one => one.Name == part)?.Accept(new LeaseRevoker(Node, lease))
-            ?? throw new RaftOperationException(
-                RaftOperationFailure.Rejected, $"{Node.Id} has no part '{name}' with leases: name one such as locks or workers");
+            ?? throw new RaftRequestException(
+                RequestFailure.Rejected, $"{Node.Id} has no part '{name}' with leases: name one such as locks or workers");
         var result = await ProposeAsync(revoke, "Look at the parts", cancellationToken).ConfigureAwait(false);
         if (!result.Refused.IsEmpty)
-            throw new RaftOperationException(
-                RaftOperationFailure.Rejected, $"The part '{name}' has no lease {lease}: it may have ended, so look at the parts again");
+            throw new RaftRequestException(
+                RequestFailure.Rejected, $"The part '{name}' has no lease {lease}: it may have ended, so look at the parts again");
     }
 
     /// <summary>Describes the current states of the parts.</summary>
@@ -165,11 +166,11 @@ public sealed class RaftOperations
     /// <summary>Returns a function that serializes the current state of a part, or of <see cref="PartLevel.Main"/>.</summary>
     internal async Task<Action<IBufferWriter<byte>>> ReadStateAsync(string part, CancellationToken cancellationToken)
     {
-        var machine = part == PartLevel.Main ? Node : Node.FindPart(part) ?? throw new RaftOperationException(
-            RaftOperationFailure.Rejected, $"{Node.Id} has no part '{Handshake.SanitizeForLog(part)}': the status lists the parts");
+        var machine = part == PartLevel.Main ? Node : Node.FindPart(part) ?? throw new RaftRequestException(
+            RequestFailure.Rejected, $"{Node.Id} has no part '{Handshake.SanitizeForLog(part)}': the status lists the parts");
         await WaitUntilCurrentAsync(cancellationToken).ConfigureAwait(false);
         return machine.CaptureState()
-            ?? throw new RaftOperationException(RaftOperationFailure.Rejected, $"{Node.Id} has no main state machine: name a part");
+            ?? throw new RaftRequestException(RequestFailure.Rejected, $"{Node.Id} has no main state machine: name a part");
     }
 
     internal async Task<SettingsState> ReadSettingsAsync(CancellationToken cancellationToken)
@@ -184,8 +185,8 @@ public sealed class RaftOperations
         var settings = changes ?? throw CreateMissingSettings();
         var change = ProposeAsync(token => settings.CheckAndProposeAsync(command, token), "Read the settings", cancellationToken);
         var (outcome, reason) = await change.ConfigureAwait(false);
-        if (outcome == SettingsOutcome.Invalid) throw new RaftOperationException(RaftOperationFailure.Invalid, reason);
-        if (outcome == SettingsOutcome.ConditionFailed) throw new RaftOperationException(RaftOperationFailure.Rejected, reason);
+        if (outcome == SettingsOutcome.Invalid) throw new RaftRequestException(RejectionCause.InvalidValue, reason);
+        if (outcome == SettingsOutcome.ConditionFailed) throw new RaftRequestException(RejectionCause.ConditionFailed, reason);
     }
 
     /// <param name="advice">What to do if the outcome is unknown.</param>
@@ -196,13 +197,9 @@ public sealed class RaftOperations
         {
             return await propose(cancellationToken).ConfigureAwait(false);
         }
-        catch (RaftRequestException failure) when (failure.Outcome is RequestOutcome.Rejected(var cause, _))
+        catch (Exception failure) when (failure is RaftRequestException { IsRetrySafe: false } or ObjectDisposedException)
         {
-            throw new RaftOperationException(RaftOperationFailure.Rejected, failure.Message) { Cause = cause };
-        }
-        catch (Exception failure) when (failure is RaftRequestException or ObjectDisposedException)
-        {
-            throw new RaftOperationException(RaftOperationFailure.Unknown, $"{failure.Message}. {advice} before you try again");
+            throw new RaftRequestException(RequestFailure.Unknown, $"{failure.Message}. {advice} before you try again");
         }
     }
 
@@ -210,31 +207,31 @@ public sealed class RaftOperations
         Node.FindPart(SettingsPart.Name) as RaftNode<SettingsState, SettingsCommand, SettingsResult>
         ?? throw CreateMissingSettings();
 
-    private RaftOperationException CreateMissingSettings() =>
-        new(RaftOperationFailure.Rejected, $"{Node.Id} has no settings: call AddSettings at every node");
+    private RaftRequestException CreateMissingSettings() =>
+        new(RequestFailure.Rejected, $"{Node.Id} has no settings: call AddSettings at every node");
 
     private async Task WaitUntilCurrentAsync(CancellationToken cancellationToken)
     {
+        var requests = Node.Runtime.Clients;
         try
         {
-            var requests = Node.Runtime.Clients;
             await requests.Repeat(deadline => requests.Confirm(deadline, cancellationToken), cancellationToken).ConfigureAwait(false);
             await Task.Yield();     // what follows may take long, and must not run on a thread of the node
         }
         catch (Exception failure) when (failure is RaftRequestException or ObjectDisposedException)
         {
-            throw new RaftOperationException(RaftOperationFailure.Unavailable, $"{Node.Id} is not current: {Node.DescribeDelay()}");
+            throw new RaftRequestException(RequestFailure.Unavailable, $"{Node.Id} is not current: {Node.DescribeDelay()}");
         }
     }
 
     private async Task ExecuteAtLeaderAsync(OperatorRequest request, CancellationToken cancellationToken)
     {
-        if (request.Node == 0) throw new RaftOperationException(RaftOperationFailure.Invalid, "The id is 0: ids of nodes start at 1");
+        if (request.Node == 0) throw new RaftRequestException(RejectionCause.InvalidValue, "The id is 0: ids of nodes start at 1");
         if (request.Address is { } address) request = request with { Address = NormalizeAddress(address) };
 
         var (start, maxWait) = (host.Time.GetTimestamp(), 2 * Node.State.Options.MaxElectionTimeout);
         var reply = await TryAtLeaderAsync(request, cancellationToken).ConfigureAwait(false);
-        while (reply.Failure == RaftOperationFailure.Unavailable && host.Time.GetElapsedTime(start) < maxWait)
+        while (reply.Failure == RequestFailure.Unavailable && host.Time.GetElapsedTime(start) < maxWait)
         {
             await Task.Delay(PollInterval, host.Time, cancellationToken).ConfigureAwait(false);
             reply = await TryAtLeaderAsync(request, cancellationToken).ConfigureAwait(false);
@@ -251,8 +248,8 @@ public sealed class RaftOperations
         }
         catch (FormatException failure)
         {
-            throw new RaftOperationException(
-                RaftOperationFailure.Invalid, $"The address is '{Handshake.SanitizeForLog(address)}': {failure.Message}");
+            throw new RaftRequestException(
+                RejectionCause.InvalidValue, $"The address is '{Handshake.SanitizeForLog(address)}': {failure.Message}");
         }
     }
 
@@ -261,7 +258,7 @@ public sealed class RaftOperations
         cancellationToken.ThrowIfCancellationRequested();
         var state = Node.State;
         if (state.LeaderId.Case is not NodeId leader)
-            return new(RaftOperationFailure.Unavailable, $"{state.Self} cannot pass the request to a leader: {Node.DescribeDelay()}");
+            return new(RequestFailure.Unavailable, $"{state.Self} cannot pass the request to a leader: {Node.DescribeDelay()}");
 
         request = request with { Term = state.CurrentTerm.Value };
         return leader == state.Self
@@ -283,7 +280,7 @@ public sealed class RaftOperations
         timeout.CancelAfter(2 * electionTimeout);
         try
         {
-            return await reply.ConfigureAwait(false) ?? new(RaftOperationFailure.Unavailable,
+            return await reply.ConfigureAwait(false) ?? new(RequestFailure.Unavailable,
                 $"{state.Self} has no connection to the leader {leader}, or the leader is too old for this request: try another node");
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)

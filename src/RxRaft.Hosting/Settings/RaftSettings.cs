@@ -37,18 +37,31 @@ public sealed class RaftSettings
         ChangeAsync(new SettingsChange().Set(key, value), cancellationToken);
 
     /// <summary>Applies a change as a whole, and at most once.</summary>
-    /// <returns>False if one of its conditions does not hold. Then nothing has changed.</returns>
     /// <exception cref="ArgumentException">
     /// The options of this process or of a node reject a value, a key is invalid, or the settings would be too large. The message names
     /// the key. Nothing has changed.
     /// </exception>
-    /// <exception cref="RaftRequestException">The change was rejected; or it has timed out, and may still be applied.</exception>
-    public async Task<bool> ChangeAsync(SettingsChange change, CancellationToken cancellationToken = default)
+    /// <exception cref="RaftRequestException">
+    /// The change has timed out, or was rejected. If one of its conditions does not hold, the cause is
+    /// <see cref="RejectionCause.ConditionFailed"/>.
+    /// </exception>
+    public async Task ChangeAsync(SettingsChange change, CancellationToken cancellationToken = default)
+    {
+        var (outcome, reason) = await ApplyAsync(change, cancellationToken).ConfigureAwait(false);
+        if (outcome != SettingsOutcome.Applied) throw new RaftRequestException(RejectionCause.ConditionFailed, reason);
+    }
+
+    /// <summary>Applies a change as <see cref="ChangeAsync"/> does, but does not throw for a condition that does not hold.</summary>
+    /// <returns>False if one of its conditions does not hold. Then nothing has changed.</returns>
+    public async Task<bool> TryChangeAsync(SettingsChange change, CancellationToken cancellationToken = default) =>
+        (await ApplyAsync(change, cancellationToken).ConfigureAwait(false)).Outcome == SettingsOutcome.Applied;
+
+    private async Task<SettingsResult> ApplyAsync(SettingsChange change, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(change);
         var command = change.Command.Author is "" ? change.Command with { Author = process.Name } : change.Command;
-        var (outcome, reason) = await CheckAndProposeAsync(command, cancellationToken).ConfigureAwait(false);
-        return outcome == SettingsOutcome.Invalid ? throw new ArgumentException(reason) : outcome == SettingsOutcome.Applied;
+        var result = await CheckAndProposeAsync(command, cancellationToken).ConfigureAwait(false);
+        return result is (SettingsOutcome.Invalid, var reason) ? throw new ArgumentException(reason) : result;
     }
 
     /// <remarks>Two changes may each be valid alone, and invalid together. So the one that comes second is tried again.</remarks>

@@ -25,7 +25,7 @@ internal sealed record WorkerServices(
     public IObservable<T> Observe<TArgument, T>(
         RaftQuery<WorkerTable, TArgument, T> query, TArgument argument, Func<RejectionCause, bool> isTemporary) =>
         Client.Observe(query, argument).Select(value => value.Result).RetryWhen(failures => failures.SelectMany(failure =>
-            failure is RaftRequestException { Outcome: RequestOutcome.Rejected(var cause, _) } && isTemporary(cause)
+            failure is RaftRequestException { Failure: RequestFailure.Rejected, Cause: var cause } && isTemporary(cause)
                 ? Observable.Timer(WorkerSchedule.RetryPause, Scheduler)
                 : Observable.Throw<long>(failure)));
 

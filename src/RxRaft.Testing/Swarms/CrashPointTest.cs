@@ -127,9 +127,9 @@ public sealed class CrashPointTest<TState, TCommand, TResult>(WorkloadDefinition
         StateMachineCluster<TState, TCommand, TResult> stateMachineCluster, SeededRandom random)
     {
         var cluster = stateMachineCluster.Cluster;
-        ScheduleRequest(TimeSpan.FromMilliseconds(500), (leader, _) => leader.AddMemberAsync(new NodeId(4)));
-        ScheduleRequest(TimeSpan.FromMilliseconds(800), (leader, others) => leader.TransferLeadershipAsync(others.First()));
-        ScheduleRequest(TimeSpan.FromMilliseconds(1_000), (leader, others) => leader.RemoveMemberAsync(others.Last()));
+        ScheduleRequest(TimeSpan.FromMilliseconds(500), (leader, _) => leader.Operators.TryAddMember(new NodeId(4)));
+        ScheduleRequest(TimeSpan.FromMilliseconds(800), (leader, others) => leader.Operators.TryTransferLeadership(others.First()));
+        ScheduleRequest(TimeSpan.FromMilliseconds(1_000), (leader, others) => leader.Operators.TryRemoveMember(others.Last()));
         cluster.Start();
         return new Workload<TState, TCommand, TResult>(stateMachineCluster, definition, random)
         {

@@ -49,7 +49,7 @@ internal static class ControlMessageReader
 
     /// <summary>Converts the number of a cause, which may come from a later version.</summary>
     public static RejectionCause ReadRejectionCause(int number) =>
-        Enum.IsDefined((RejectionCause)number) ? (RejectionCause)number : RejectionCause.Other;
+        Enum.IsDefined((RejectionCause)number) ? (RejectionCause)number : RejectionCause.Unspecified;
 
     /// <exception cref="InvalidFrameException">The number of milliseconds is not a date.</exception>
     public static long ReadWallClock(long milliseconds) => milliseconds is >= 0 and <= Payload.Command.MaxWallClock

@@ -42,7 +42,7 @@ internal static class CurrentStates
             catch (RaftRequestException failure)
             {
                 // A timeout ends only this read: an observation waits without a limit.
-                if (failure.Outcome is RequestOutcome.Rejected) return Observable.Throw<(LogIndex, TState)>(failure);
+                if (failure.Failure == RequestFailure.Rejected) return Observable.Throw<(LogIndex, TState)>(failure);
             }
             catch (Exception failure) when (failure is ObjectDisposedException or OperationCanceledException)
             {

@@ -19,7 +19,7 @@ public sealed record BackupInfo(
     int LibraryLevel, int FeatureLevel, bool MayBeStale);
 
 /// <summary>A file is not a complete, intact backup that this version can read. The message says why, in one line.</summary>
-internal sealed class InvalidBackupException : Exception
+internal sealed class InvalidBackupException : RaftException
 {
     internal InvalidBackupException(string path, string problem, Exception? cause = null) : base($"{path} {problem}", cause) { }
 }

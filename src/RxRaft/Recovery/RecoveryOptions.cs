@@ -51,7 +51,7 @@ internal sealed record RestoreOptions : ProbeOptions
 internal sealed record Survivor(ulong Node, ulong LastTerm, ulong LastIndex);
 
 /// <summary>A recovery or restore would be unsafe or unnecessary. Nothing was changed. The message says what to do, in one line.</summary>
-internal sealed class RecoveryRefusedException : Exception
+internal sealed class RecoveryRefusedException : RaftException
 {
     internal RecoveryRefusedException(string message) : base(message) { }
 }

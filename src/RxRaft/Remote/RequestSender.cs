@@ -72,8 +72,6 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
 
     public bool HasPassed(long deadline) => Now >= deadline;
 
-    public RequestOutcome CreateTimeout() => new RequestOutcome.Unknown { TimeoutCause = DescribeDelay() };
-
     public void ThrowIfClosed(CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
@@ -126,7 +124,7 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
             request = request.Clone();
 
             // The pause ends on the loop, where a timeout must not reach the caller.
-            await this.ForCaller(this.WaitBeforeRetry(deadline, failures, cancellationToken)).ContinueInline();
+            await this.ForCaller(this.WaitBeforeRetry(deadline, failures, mayHaveEffect: false, cancellationToken)).ContinueInline();
         }
     }
 
@@ -174,7 +172,7 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
                 new RequestOutcome<T>.SessionExpired(new(command.Session.Id)),
             Reply.KindOneofCase.ResultLost when request.Command is not null => new RequestOutcome<T>.ResultLost(reply.ResultLost),
             _ => throw new RaftRequestException(
-                new RequestOutcome.Unknown(), "The node has sent a reply that this client does not know: update RxRaft"),
+                RequestFailure.Unknown, "The node has sent a reply that this client does not know: update RxRaft"),
         };
     }
 

@@ -42,9 +42,8 @@ internal abstract class ClientCommand<TResult> : PendingRequest<TResult>
 
     /// <summary>Ends an attempt that was never sent, because a request that it depends on did not succeed.</summary>
     /// <param name="outcome">The outcome of that request.</param>
-    /// <param name="requests">Says whether the command has timed out.</param>
-    public void EndUnsent<T>(RequestOutcome<T> outcome, IRequestChannel requests) => OnOutcome(
-        outcome is RequestOutcome<T>.Unknown && !requests.HasPassed(Deadline)
+    public void EndUnsent<T>(RequestOutcome<T> outcome) => OnOutcome(
+        outcome is RequestOutcome<T>.Unknown
             ? new RequestOutcome<TResult>.NotLeader(None)
             : outcome.Map<TResult>(_ => throw Unreachable.Case(outcome)));
 

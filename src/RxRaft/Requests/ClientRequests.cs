@@ -138,7 +138,7 @@ internal sealed class ClientRequests : IRequestChannel
 
     public bool HasPassed(long deadline) => Timeouts.HasPassed(deadline);
 
-    public RequestOutcome CreateTimeout() => Timeouts.CreateOutcome();
+    public string DescribeDelay() => node.DescribeDelay();
 
     public void ThrowIfClosed(CancellationToken cancellationToken) => node.ThrowIfStopped(cancellationToken);
 

@@ -5,8 +5,11 @@ namespace RxRaft;
 /// <param name="message">Its message.</param>
 /// <param name="innerException">The exception itself; null if a retry was answered from the stored outcome.</param>
 public sealed class CommandFailedException(string exceptionType, string message, Exception? innerException)
-    : Exception(message, innerException)
+    : RaftException(message, innerException)
 {
     /// <summary>The full name of the type of the exception that the state machine threw.</summary>
     public string ExceptionType { get; } = exceptionType;
+
+    /// <summary>True, because the state is unchanged. A retry with the same idempotency key gets the same failure.</summary>
+    public override bool IsRetrySafe => true;
 }

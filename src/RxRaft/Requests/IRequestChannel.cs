@@ -24,8 +24,8 @@ internal interface IRequestChannel
 
     bool HasPassed(long deadline);
 
-    /// <summary>Creates the outcome of a request that times out now, with the cause.</summary>
-    RequestOutcome CreateTimeout();
+    /// <summary>Says why requests do not complete at the moment.</summary>
+    string DescribeDelay();
 
     /// <exception cref="OperationCanceledException">The token was cancelled.</exception>
     /// <exception cref="ObjectDisposedException">The channel is closed.</exception>
@@ -62,9 +62,11 @@ internal static class RequestChannelExtensions
     /// <param name="channel">Limits the time.</param>
     /// <param name="attempt">Makes one attempt, which ends at the given deadline.</param>
     /// <param name="cancellationToken">Ends the retries.</param>
+    /// <param name="mayHaveEffect">True if a caller could notice an attempt that has got no answer.</param>
     /// <exception cref="RaftRequestException">The request was rejected, or has timed out.</exception>
     public static async Task<T> Repeat<T>(
-        this IRequestChannel channel, Func<long, Task<RequestOutcome<T>>> attempt, CancellationToken cancellationToken)
+        this IRequestChannel channel, Func<long, Task<RequestOutcome<T>>> attempt, CancellationToken cancellationToken,
+        bool mayHaveEffect = false)
     {
         var deadline = channel.CreateDeadline();
         for (var failures = 1; ; failures++)
@@ -73,22 +75,23 @@ internal static class RequestChannelExtensions
             var outcome = await attempt(deadline).ContinueInline();
             if (outcome.IsApplied || outcome is RequestOutcome<T>.Rejected) return outcome.GetResult();
 
-            await channel.WaitBeforeRetry(deadline, failures, cancellationToken).ContinueInline();
+            await channel.WaitBeforeRetry(deadline, failures, mayHaveEffect, cancellationToken).ContinueInline();
         }
     }
 
     /// <inheritdoc cref="IRequestChannel.Pause"/>
     /// <exception cref="RaftRequestException">The deadline has passed, or the node was removed.</exception>
-    public static async Task WaitBeforeRetry(this IRequestChannel channel, long deadline, int failures, CancellationToken cancellationToken)
+    public static async Task WaitBeforeRetry(
+        this IRequestChannel channel, long deadline, int failures, bool mayHaveEffect, CancellationToken cancellationToken)
     {
-        channel.ThrowIfPassed(deadline);
+        channel.ThrowIfPassed(deadline, mayHaveEffect);
         await channel.Pause(deadline, failures, cancellationToken).ContinueInline();
-        channel.ThrowIfPassed(deadline);
+        channel.ThrowIfPassed(deadline, mayHaveEffect);
     }
 
     /// <exception cref="RaftRequestException">The deadline has passed.</exception>
-    public static void ThrowIfPassed(this IRequestChannel channel, long deadline)
+    public static void ThrowIfPassed(this IRequestChannel channel, long deadline, bool mayHaveEffect)
     {
-        if (channel.HasPassed(deadline)) throw new RaftRequestException(channel.CreateTimeout());
+        if (channel.HasPassed(deadline)) throw RaftRequestException.ForTimeout(channel.DescribeDelay(), mayHaveEffect);
     }
 }

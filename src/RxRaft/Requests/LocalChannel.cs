@@ -49,7 +49,7 @@ internal sealed class LocalChannel<TState, TCommand, TResult>(
     private void CheckLevelAndSubmit(ClientCommand<TResult> command) =>
         command.ContinueAfter(requests.Confirm(command.Deadline, command.CancellationToken), read =>
         {
-            if (read is not RequestOutcome<bool>.Applied) command.EndUnsent(read, requests);
+            if (read is not RequestOutcome<bool>.Applied) command.EndUnsent(read);
             else if (command.Prepared.FindMissingLevel(node.State, part) is not { } reason) Submit(command);
             else command.OnOutcome(new RequestOutcome<TResult>.Rejected(RejectionCause.UnsupportedFeatureLevel, reason));
         });

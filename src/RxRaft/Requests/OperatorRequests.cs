@@ -13,6 +13,30 @@ namespace RxRaft;
 internal sealed class OperatorRequests(
     LocalNodeView node, PendingRequests requests, RequestIdGenerator ids, TransportMembership membership, IObserver<Input> inputs)
 {
+    public Task<RequestOutcome> TryBootstrap(CancellationToken cancellationToken = default) =>
+        Submit(request => new Input.Bootstrap(request), cancellationToken);
+
+    public Task<RequestOutcome> TryTrustStorage(CancellationToken cancellationToken = default) =>
+        Submit(request => new Input.TrustStorage(request), cancellationToken);
+
+    public Task<RequestOutcome> TryFinishUpgrade(CancellationToken cancellationToken = default) =>
+        Submit(request => new Input.FinishUpgrade(request), cancellationToken);
+
+    public Task<RequestOutcome> TryTakeSnapshot(CancellationToken cancellationToken = default) =>
+        Submit(request => new Input.TakeSnapshot(request), cancellationToken);
+
+    public Task<RequestOutcome> TryTransferLeadership(NodeId target, CancellationToken cancellationToken = default) =>
+        Submit(request => new Input.TransferLeadership(request, target), cancellationToken);
+
+    public Task<RequestOutcome> TryEndPause(ClusterPauses pause, CancellationToken cancellationToken = default) =>
+        Submit(request => new Input.EndPause(request, pause), cancellationToken);
+
+    public Task<RequestOutcome> TryAddMember(NodeId member, CancellationToken cancellationToken = default) =>
+        TryChangeMembership(new MembershipChange.Add(member), cancellationToken);
+
+    public Task<RequestOutcome> TryRemoveMember(NodeId member, CancellationToken cancellationToken = default) =>
+        TryChangeMembership(new MembershipChange.Remove(member), cancellationToken);
+
     /// <summary>Submits a request, and waits for its outcome.</summary>
     public async Task<RequestOutcome> Submit(Func<RequestId, Input> createInput, CancellationToken cancellationToken)
     {
@@ -31,7 +55,7 @@ internal sealed class OperatorRequests(
     }
 
     /// <summary>Submits a membership change. Rejects members that this node's transport does not know.</summary>
-    public async Task<RequestOutcome> ChangeMembership(MembershipChange change, CancellationToken cancellationToken)
+    public async Task<RequestOutcome> TryChangeMembership(MembershipChange change, CancellationToken cancellationToken = default)
     {
         node.ThrowIfStopped(cancellationToken);
         if (change.NamedMembers.Exists(member => member == default))

@@ -19,12 +19,7 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
     public static PreparedCommand Create<TState, TCommand, TResult>(
         IStateMachine<TState, TCommand, TResult> stateMachine, TCommand command, RequestQueue queue, ReadOnlyMemory<byte> source = default)
     {
-        var buffer = SerializationBuffer.Rent();
-        stateMachine.CommandSerializer.Serialize(command, buffer);
-        var isAsRead = !source.IsEmpty && source.Span.SequenceEqual(buffer.WrittenSpan);
-        var bytes = isAsRead ? queue.Keep(source) : queue.Store(buffer.WrittenSpan);
-        buffer.Return();
-        if (!isAsRead) stateMachine.CommandSerializer.Deserialize(bytes);       // not from the buffer: the value may keep its bytes
+        var bytes = Serialize(stateMachine.CommandSerializer, command, queue, source);
         return new(bytes, GetFeatureLevel(stateMachine, command));
     }
 
@@ -56,6 +51,25 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
         FeatureLevel > 1 && FeatureLevel > state.CommittedMetadata.GetFeatureLevel(part)
             ? UpgradeText.DescribeInactiveLevel(state, FeatureLevel, part)
             : null;
+
+    /// <exception cref="ArgumentException">The serializer has thrown the inner exception.</exception>
+    private static ReadOnlyMemory<byte> Serialize<T>(ISerializer<T> serializer, T command, RequestQueue queue, ReadOnlyMemory<byte> source)
+    {
+        try
+        {
+            var buffer = SerializationBuffer.Rent();
+            serializer.Serialize(command, buffer);
+            var isAsRead = !source.IsEmpty && source.Span.SequenceEqual(buffer.WrittenSpan);
+            var bytes = isAsRead ? queue.Keep(source) : queue.Store(buffer.WrittenSpan);
+            buffer.Return();
+            if (!isAsRead) serializer.Deserialize(bytes);       // not from the buffer: the value may keep its bytes
+            return bytes;
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            throw new ArgumentException($"The command cannot be serialized: {failure.Message}", nameof(command), failure);
+        }
+    }
 
     private static UInt128 Hash(string text) => BinaryPrimitives.ReadUInt128BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
 }

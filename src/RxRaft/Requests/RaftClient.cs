@@ -67,8 +67,8 @@ internal sealed class RaftClient<TCommand, TResult>(ICommandChannel<TCommand, TR
         try
         {
             // After a quiet period, the first attempt with a key only fetches the cluster's time. A pause would not help.
-            if (failures == 1 && command.Prepared.Key is not null) requests.ThrowIfPassed(command.Deadline);
-            else await requests.WaitBeforeRetry(command.Deadline, failures, command.CancellationToken).ContinueInline();
+            if (failures == 1 && command.Prepared.Key is not null) requests.ThrowIfPassed(command.Deadline, command.MayBeApplied);
+            else await requests.WaitBeforeRetry(command.Deadline, failures, command.MayBeApplied, command.CancellationToken).ContinueInline();
             requests.ThrowIfClosed(command.CancellationToken);
             Attempt(command);
         }
@@ -82,7 +82,7 @@ internal sealed class RaftClient<TCommand, TResult>(ICommandChannel<TCommand, TR
         command.ContinueAfter(WaitForSession(command.Deadline, command.CancellationToken), outcome =>
         {
             command.Session = (outcome as RequestOutcome<ClientSession>.Applied)?.Result;
-            if (command.Session is null) command.EndUnsent(outcome, requests);
+            if (command.Session is null) command.EndUnsent(outcome);
             else channel.Send(command);
         });
 
@@ -140,7 +140,7 @@ internal sealed class RaftClient<TCommand, TResult>(ICommandChannel<TCommand, TR
 
         public override void OnFailure(Exception failure)
         {
-            if (MayBeApplied && failure is RaftRequestException { Outcome: RequestOutcome.Rejected rejected })
+            if (MayBeApplied && failure is RaftRequestException { Rejection: { } rejected })
                 failure = RaftRequestException.ForRejectedRetry(rejected);
             LeaveSession();
             completion.SetFailure(failure);

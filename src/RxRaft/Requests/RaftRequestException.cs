@@ -1,31 +1,57 @@
 namespace RxRaft;
 
-/// <summary>A request has timed out, or has failed in a way that the node cannot retry.</summary>
-public sealed class RaftRequestException : Exception
+/// <summary>A command, a read or a request of an operator was rejected, could not be served, or has an unknown outcome.</summary>
+public sealed class RaftRequestException : RaftException
 {
-    /// <summary>Creates the exception for the outcome of a request.</summary>
-    public RaftRequestException(RequestOutcome outcome) : this(outcome, CreateMessage(outcome)) { }
+    /// <summary>Creates the exception for a failure without a <see cref="Cause"/>.</summary>
+    public RaftRequestException(RequestFailure failure, string message) : base(message) => Failure = failure;
 
-    internal RaftRequestException(RequestOutcome outcome, string message) : base(message) => Outcome = outcome;
+    /// <summary>Creates the exception for a rejected request.</summary>
+    public RaftRequestException(RejectionCause cause, string message) : this(RequestFailure.Rejected, message) =>
+        Rejection = new(cause, message);
 
-    /// <summary>
-    /// The outcome. <see cref="RequestOutcome.Rejected"/>: nothing happened. <see cref="RequestOutcome.Unknown"/>: the request may have
-    /// been executed; after a timeout, <see cref="RequestOutcome.Unknown.TimeoutCause"/> says why there was no answer. A command may
-    /// still be applied after a read that does not show it, so repeat it only with the idempotency key of the first call, and within
-    /// half of <see cref="ProtocolOptions.IdempotencyKeyLifetime"/> after its start.
-    /// </summary>
-    public RequestOutcome Outcome { get; }
+    internal RaftRequestException(RequestOutcome.Rejected rejection) : this(RequestFailure.Rejected, $"Rejected: {rejection.Reason}") =>
+        Rejection = rejection;
+
+    /// <summary>What has become of the request.</summary>
+    public RequestFailure Failure { get; }
+
+    /// <summary>Why the request was rejected; <see cref="RejectionCause.Unspecified"/> after other failures.</summary>
+    public RejectionCause Cause => Rejection?.Cause ?? RejectionCause.Unspecified;
+
+    /// <summary>True unless the <see cref="Failure"/> is <see cref="RequestFailure.Unknown"/>.</summary>
+    public override bool IsRetrySafe => Failure is RequestFailure.Rejected or RequestFailure.Unavailable;
+
+    /// <summary>The rejection in the form that is passed on to a remote client; null if there is no cause.</summary>
+    internal RequestOutcome.Rejected? Rejection { get; }
+
+    /// <summary>Why there was no answer in time; null if the request has not timed out.</summary>
+    internal string? TimeoutCause { get; private init; }
+
+    /// <param name="cause">For example "no leader for 12 s; S2 and S3 are unreachable".</param>
+    /// <param name="mayHaveEffect">False for a read, and for a command of which no attempt can have reached a log.</param>
+    internal static RaftRequestException ForTimeout(string cause, bool mayHaveEffect) => mayHaveEffect
+        ? new(RequestFailure.Unknown, $"The request timed out, and its outcome is unknown: {cause}") { TimeoutCause = cause }
+        : new(RequestFailure.Unavailable, $"The request timed out, and has had no effect: {cause}") { TimeoutCause = cause };
 
     /// <summary>Creates the exception for a rejected retry. Its outcome is unknown, because an earlier attempt may be applied.</summary>
     internal static RaftRequestException ForRejectedRetry(RequestOutcome.Rejected rejected) =>
-        new(new RequestOutcome.Unknown(), $"It is unknown whether the command was applied. A retry was rejected: {rejected.Reason}");
+        new(RequestFailure.Unknown, $"It is unknown whether the command was applied. A retry was rejected: {rejected.Reason}");
+}
 
-    private static string CreateMessage(RequestOutcome outcome) => outcome switch
-    {
-        RequestOutcome.Rejected(_, var reason) => $"Rejected: {reason}",
-        RequestOutcome.Unknown { TimeoutCause: { } cause } => $"The request timed out, and its outcome is unknown: {cause}",
-        RequestOutcome.Unknown => "It is unknown whether the request was executed",
-        RequestOutcome.Done or RequestOutcome.NotLeader or RequestOutcome.Busy => outcome.ToString(),
-        _ => throw Unreachable.Case(outcome),
-    };
+/// <summary>What has become of a request that has failed. The numbers are part of the wire format.</summary>
+public enum RequestFailure
+{
+    /// <summary>The request may have taken effect, or may still do so.</summary>
+    /// <remarks>
+    /// A command may still be applied after a read that does not show it. So repeat it only with the idempotency key of the first call,
+    /// and within half of <see cref="ProtocolOptions.IdempotencyKeyLifetime"/> after its start. An operator looks at the status first.
+    /// </remarks>
+    Unknown = 0,
+
+    /// <summary>The request is refused until the cause is removed. It has had no effect, but a new node may remain a learner.</summary>
+    Rejected = 1,
+
+    /// <summary>The cluster could not serve the request, for example without a leader. It has had no effect: try again.</summary>
+    Unavailable = 2,
 }

@@ -18,7 +18,7 @@ internal static class RequestOutcomeExtensions
         RequestOutcome<T>.ResultLost(var reason) => new ResultLostException(reason),
         RequestOutcome<T>.Failed failed => new CommandFailedException(failed.ExceptionType, failed.Message, failed.Exception),
         RequestOutcome<T>.Rejected(RejectionCause.IdempotencyKeyExpired, var reason) =>
-            new RaftRequestException(new RequestOutcome.Unknown { TimeoutCause = reason }),
+            RaftRequestException.ForTimeout(reason, mayHaveEffect: true),
         RequestOutcome<T>.Rejected rejected => new RaftRequestException(rejected.WithoutResultType()),
         RequestOutcome<T>.SessionExpired(var session) => new RaftRequestException(new RequestOutcome.Rejected(
             RejectionCause.SessionExpired,
@@ -26,6 +26,27 @@ internal static class RequestOutcomeExtensions
             + $"{nameof(Limits.MaxSessions)} others were used later, another run has opened its stream, or the cluster was restored")),
         _ => throw Unreachable.Case(outcome),
     };
+
+    /// <summary>Creates the exception for the outcome of an operator's request; null after a success.</summary>
+    public static RaftRequestException? FindFailure(this RequestOutcome outcome) => outcome switch
+    {
+        RequestOutcome.Done => null,
+        RequestOutcome.Rejected rejected => new(rejected),
+        RequestOutcome.NotLeader(var leader) => new(RequestFailure.Unavailable, leader.Case is NodeId id
+            ? $"Only the leader can do this, and that is {id}: try again there"
+            : "Only the leader can do this, and none is known: try again"),
+        RequestOutcome.Busy(var limit) => new(RequestFailure.Unavailable, $"The node has reached {limit}: try again"),
+        RequestOutcome.Unknown => new(RequestFailure.Unknown,
+            "The request was interrupted or not confirmed in time, so the outcome is unknown: look at the status before you try again"),
+        _ => throw Unreachable.Case(outcome),
+    };
+
+    /// <exception cref="RaftRequestException">The request of an operator has not succeeded.</exception>
+    public static async Task ThrowIfFailed(this Task<RequestOutcome> request)
+    {
+        var outcome = await request.ContinueInline();
+        if (outcome.FindFailure() is { } failure) throw failure;
+    }
 
     /// <summary>Ends a task as an async method would: as cancelled, or with the exception.</summary>
     public static void SetFailure<T>(this TaskCompletionSource<T> completion, Exception failure)

@@ -4,6 +4,6 @@ namespace RxRaft;
 /// <param name="reason">Why the result is not available, in English.</param>
 /// <remarks>
 /// A repeated request gets this exception if the stored result did not survive a snapshot or an upgrade. A remote client also gets it if
-/// the result cannot be passed to it. It is not a <see cref="RaftRequestException"/>, because callers repeat a request after those.
+/// the result cannot be passed to it.
 /// </remarks>
-public sealed class ResultLostException(string reason) : Exception($"The command was applied, but its result is lost: {reason}");
+public sealed class ResultLostException(string reason) : RaftException($"The command was applied, but its result is lost: {reason}");

@@ -141,7 +141,7 @@ internal sealed class ClientConnection : IDisposable
             var version = client with { MinFeatureLevel = part.MinFeatureLevel, MaxFeatureLevel = part.MaxFeatureLevel };
             return new(handler.GetHandler(part.Name), version);
         }
-        catch (RaftRequestException failure) when (failure.Outcome is RequestOutcome.Rejected(var cause, var reason))
+        catch (RaftRequestException failure) when (failure.Rejection is var (cause, reason))
         {
             target.Send(() => Rejections.CreateReply(cause, reason));
             return null;

@@ -78,7 +78,7 @@ internal sealed class ClientSubscriptions(
             target.Send(static () => null);
             Grant(target.Id, request.Credit);
         }
-        catch (RaftRequestException failure) when (failure.Outcome is RequestOutcome.Rejected(var cause, var reason))
+        catch (RaftRequestException failure) when (failure.Rejection is var (cause, reason))
         {
             Remove(target.Id);
             target.Send(() => Rejections.CreateReply(cause, reason));

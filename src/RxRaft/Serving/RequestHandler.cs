@@ -103,7 +103,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
                 _ => throw Reject($"{node.Id} does not know this kind of request: update RxRaft there"),
             };
         }
-        catch (RaftRequestException failure) when (failure.Outcome is RequestOutcome.Rejected(var cause, var reason))
+        catch (RaftRequestException failure) when (failure.Rejection is var (cause, reason))
         {
             return Task.FromResult(() => Rejections.CreateReply(cause, reason));
         }
@@ -121,7 +121,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
 
             Enqueue(command, prepared, target, cancellationToken);
         }
-        catch (RaftRequestException failure) when (failure.Outcome is RequestOutcome.Rejected rejected)
+        catch (RaftRequestException failure) when (failure.Rejection is { } rejected)
         {
             SendRejection(target, rejected);
         }
@@ -145,7 +145,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
                 var serialize = BindQuery(query);
                 return outcome is RequestOutcome<bool>.Applied ? ReadLatest(query.Name, serialize, client) : CreateFailure(outcome);
             }
-            catch (RaftRequestException failure) when (failure.Outcome is RequestOutcome.Rejected(var cause, var reason))
+            catch (RaftRequestException failure) when (failure.Rejection is var (cause, reason))
             {
                 return Rejections.CreateReply(cause, reason);
             }

@@ -8,7 +8,7 @@ namespace RxRaft.Storage;
 /// with an empty directory. Remove the node from the cluster, delete the directory, start the node with
 /// <c>RaftNode.Join</c>, and add it again.
 /// </remarks>
-public sealed class StorageCorruptionException : Exception
+public sealed class StorageCorruptionException : RaftException
 {
     internal StorageCorruptionException(string file, long offset, string problem)
         : base($"{file} is damaged at byte {offset}: {problem}") => (File, Offset) = (file, offset);

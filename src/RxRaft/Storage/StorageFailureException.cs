@@ -5,7 +5,7 @@ namespace RxRaft.Storage;
 /// After a failed fsync it is unknown which bytes are durable, and a second fsync can succeed although bytes are lost. So
 /// nothing is retried, and every operation after the first failure fails with the same exception.
 /// </remarks>
-public sealed class StorageFailureException : Exception
+public sealed class StorageFailureException : RaftException
 {
     internal StorageFailureException(string directory, Exception cause)
         : base($"The storage in {directory} has failed and accepts no more work: {cause.Message}", cause) =>

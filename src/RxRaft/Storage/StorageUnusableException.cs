@@ -6,7 +6,7 @@ namespace RxRaft.Storage;
 /// writable, or has files but no identity file. No existing file was changed. There may be a new, empty file <c>lock</c>,
 /// and in a directory that is not writable there may be unfinished new files.
 /// </remarks>
-public sealed class StorageUnusableException : Exception
+public sealed class StorageUnusableException : RaftException
 {
     internal StorageUnusableException(string directory, string reason, Exception? cause = null)
         : this($"{directory} cannot be used as the storage of this node: {reason}", cause, directory) { }

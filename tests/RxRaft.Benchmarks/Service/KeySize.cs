@@ -36,7 +36,7 @@ internal static class KeySize
             foreach (var node in bank.Nodes)
             {
                 await node.ReadAsync(_ => 0);
-                await node.TakeSnapshotAsync();
+                await node.Operators.TryTakeSnapshot();
             }
 
             return (GC.GetTotalMemory(forceFullCollection: true) / bank.Nodes.Count(), leader.State.Snapshot.Size);

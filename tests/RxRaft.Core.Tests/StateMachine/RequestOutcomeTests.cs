@@ -1,5 +1,5 @@
 using System.Linq;
-using Outcome = RxRaft.RequestOutcome<int>;
+using Outcome = RxRaft.Protocol.RequestOutcome<int>;
 
 namespace RxRaft.Tests;
 

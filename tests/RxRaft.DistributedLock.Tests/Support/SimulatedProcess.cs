@@ -83,7 +83,7 @@ internal sealed class SimulatedProcess
 
         var reply = new TaskCompletionSource<T>();
         cancellationToken.Register(() => reply.TrySetCanceled(cancellationToken));
-        scheduler.Schedule(RequestTimeout, () => reply.TrySetException(new RaftRequestException(new RequestOutcome.Unknown())));
+        scheduler.Schedule(RequestTimeout, () => reply.TrySetException(new RaftRequestException(RequestFailure.Unknown, "timed out")));
         if (!LosesCommands) group.Cluster.Schedule(CommandDelay(command), () => _ = DeliverAsync(execute, reply));
         return reply.Task;
     }

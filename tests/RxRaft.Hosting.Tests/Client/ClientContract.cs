@@ -202,7 +202,7 @@ public abstract class ClientContract : IDisposable
         foreach (var call in calls)
         {
             var failure = await Assert.ThrowsAsync<RaftRequestException>(() => call.WaitAsync(MaxWait));
-            Assert.Equal(cause, Assert.IsType<RequestOutcome.Rejected>(failure.Outcome).Cause);
+            Assert.Equal(cause, failure.Cause);
             Assert.Contains(text, failure.Message, StringComparison.Ordinal);
         }
     }

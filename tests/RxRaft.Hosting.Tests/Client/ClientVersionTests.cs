@@ -171,7 +171,7 @@ public sealed class ClientVersionTests : IAsyncLifetime
     private static async Task AssertRejected(RejectionCause cause, Task request)
     {
         var failure = await Assert.ThrowsAsync<RaftRequestException>(() => request.WaitAsync(MaxWait));
-        Assert.Equal(cause, Assert.IsType<RequestOutcome.Rejected>(failure.Outcome).Cause);
+        Assert.Equal(cause, failure.Cause);
     }
 
     private async Task UpgradeTo(NewShop program)

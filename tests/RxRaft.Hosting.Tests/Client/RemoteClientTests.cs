@@ -251,7 +251,7 @@ public sealed class RemoteClientTests
 
         transport.Clients.Handler = serve;
 
-        Assert.IsType<RequestOutcome.Unknown>(Assert.Throws<RaftRequestException>(() => cluster.Run(repetition)).Outcome);
+        Assert.Equal(RequestFailure.Unknown, Assert.Throws<RaftRequestException>(() => cluster.Run(repetition)).Failure);
         Assert.Equal("a", cluster.Run(client.ReadAsync(GetValue, "x")));
     }
 
@@ -355,7 +355,7 @@ public sealed class RemoteClientTests
 
         Assert.InRange(cluster.RunUntil(() => read.IsCompleted), 1_000, 1_002);
         var failure = Assert.Throws<RaftRequestException>(() => cluster.Run(read));
-        Assert.Contains("refused", Assert.IsType<RequestOutcome.Unknown>(failure.Outcome).TimeoutCause, StringComparison.Ordinal);
+        Assert.Contains("refused", failure.TimeoutCause, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -527,6 +527,6 @@ public sealed class RemoteClientTests
     }
 
     private static async Task AssertRejected(string error, Task request) => Assert.Contains(
-        error, Assert.IsType<RequestOutcome.Rejected>((await Assert.ThrowsAsync<RaftRequestException>(() => request)).Outcome).Reason,
+        error, (await Assert.ThrowsAsync<RaftRequestException>(() => request)).Message,
         StringComparison.Ordinal);
 }

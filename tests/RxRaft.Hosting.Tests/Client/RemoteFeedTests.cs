@@ -57,7 +57,7 @@ public sealed class RemoteFeedTests
         var leader = await cluster.WaitForLeader();
         while (leader != S1)
         {
-            await cluster[leader].TransferLeadershipAsync(S1);
+            await cluster[leader].Operators.TryTransferLeadership(S1);
             leader = await cluster.WaitForLeader();
         }
 
@@ -483,7 +483,7 @@ public sealed class RemoteFeedTests
     private static async Task AssertRejectedAsync<T>(RejectionCause cause, IObservable<T> feed)
     {
         var failure = await Assert.ThrowsAsync<RaftRequestException>(() => feed.ToTask().WaitAsync(MaxWait));
-        Assert.Equal(cause, Assert.IsType<RequestOutcome.Rejected>(failure.Outcome).Cause);
+        Assert.Equal(cause, failure.Cause);
     }
 
     private sealed class Reports : JsonStateMachine<int, int, string>

@@ -26,8 +26,8 @@ public sealed class RaftOperationsTests : IAsyncLifetime
         var handler = Get<HostedOperators>(leader).Handler;
         var request = new OperatorRequest(OperatorRequest.Remove, follower.Value, Term: handler.Node.State.CurrentTerm.Value);
 
-        Assert.Equal(RaftOperationFailure.Unavailable, (await handler.ExecuteAsync(new(9), request)).Failure);
-        Assert.Equal(RaftOperationFailure.Unavailable, (await handler.ExecuteAsync(follower, request with { Term = 0 })).Failure);
+        Assert.Equal(RequestFailure.Unavailable, (await handler.ExecuteAsync(new(9), request)).Failure);
+        Assert.Equal(RequestFailure.Unavailable, (await handler.ExecuteAsync(follower, request with { Term = 0 })).Failure);
         Assert.Equal(3, handler.Node.State.Configuration.Members.Count);
     }
 
@@ -47,8 +47,8 @@ public sealed class RaftOperationsTests : IAsyncLifetime
         await WebHosts.WaitUntil(() => requests > 0);
         await hosts.GetNode(leader).DisposeAsync();
 
-        var failure = await Assert.ThrowsAsync<RaftOperationException>(() => removal.WaitAsync(TestHosts.MaxWait));
-        Assert.Equal((RaftOperationFailure.Unknown, 1), (failure.Failure, requests));
+        var failure = await Assert.ThrowsAsync<RaftRequestException>(() => removal.WaitAsync(TestHosts.MaxWait));
+        Assert.Equal((RequestFailure.Unknown, 1), (failure.Failure, requests));
     }
 
     [Fact]
@@ -63,13 +63,13 @@ public sealed class RaftOperationsTests : IAsyncLifetime
     public async Task Change_can_be_repeated_if_another_one_waits_between_its_configurations()
     {
         var handler = Get<HostedOperators>(leader).Handler;
-        _ = handler.Node.ChangeMembershipAsync(new MembershipChange.Add(new(9)) { Address = MovableHosts.CreateAddress() });
+        _ = handler.Node.Operators.TryChangeMembership(new MembershipChange.Add(new(9)) { Address = MovableHosts.CreateAddress() });
         await WebHosts.WaitUntil(() =>
             handler.Node.State is { Configuration.Members.Count: 4 } state && state.Log.ConfigurationIndex <= state.CommitIndex);
 
         var reply = await handler.ExecuteAsync(follower, new(OperatorRequest.Add, 9, Term: handler.Node.State.CurrentTerm.Value));
 
-        Assert.Equal(RaftOperationFailure.Unavailable, reply.Failure);
+        Assert.Equal(RequestFailure.Unavailable, reply.Failure);
     }
 
     [Fact]

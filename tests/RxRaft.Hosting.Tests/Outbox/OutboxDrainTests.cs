@@ -62,7 +62,7 @@ public sealed class OutboxDrainTests
     public void Idle_outbox_does_not_delay_a_transfer()
     {
         using var post = new OutboxCluster();
-        var transfer = post.Leader.TransferLeadershipAsync(post.Follower);
+        var transfer = post.Leader.Operators.TryTransferLeadership(post.Follower);
 
         post.Cluster.Await(transfer, TimeSpan.FromMilliseconds(100));
     }
@@ -73,7 +73,7 @@ public sealed class OutboxDrainTests
         using var post = Create(delivery => delivery.Sleep(0.4)).Add(Backlog).Run(0.5);
         var (old, dead) = (post.Leader, post.Follower);
         post.Cluster.Kill(dead);
-        _ = old.TransferLeadershipAsync(dead);
+        _ = old.Operators.TryTransferLeadership(dead);
         Assert.InRange(post.Run(4).Deliveries.Count, 64, 150);
 
         Begin(post, HandOver.Transfer);
@@ -102,10 +102,10 @@ public sealed class OutboxDrainTests
                 post.Cluster.Stop(post.Leader.Id);
                 break;
             case HandOver.Transfer:
-                _ = post.Leader.TransferLeadershipAsync(post.Follower);
+                _ = post.Leader.Operators.TryTransferLeadership(post.Follower);
                 break;
             case HandOver.Removal:
-                _ = post.Leader.RemoveMemberAsync(post.Leader.Id);
+                _ = post.Leader.Operators.TryRemoveMember(post.Leader.Id);
                 break;
             case HandOver.PreferredLeader:
                 preferred = post.Follower;

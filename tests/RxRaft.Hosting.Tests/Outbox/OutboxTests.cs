@@ -66,7 +66,7 @@ public sealed class OutboxTests
         var (old, next) = (post.Leader, post.Cluster.Nodes.First(node => node != post.Leader.Id));
         post.Cluster.FreezeStateMachine(next, TimeSpan.FromSeconds(1));
         post.Run(0.3);
-        _ = old.TransferLeadershipAsync(next);
+        _ = old.Operators.TryTransferLeadership(next);
         post.Run(3);
 
         Assert.Equal(next, post.Leader.Id);
@@ -200,8 +200,8 @@ public sealed class OutboxTests
             delivery => delivery.Sleep(delivery.Item.Receiver == "dead" ? 1000 : 0, obeysToken: false),
             configure: options => options.OutboxReceiverConcurrency = 2);
         var first = post.Add("1@dead", "2@dead", "3@dead").Run(1).Leader.Id;
-        _ = post.Leader.TransferLeadershipAsync(post.Follower);
-        _ = post.Run(6).Leader.TransferLeadershipAsync(first);
+        _ = post.Leader.Operators.TryTransferLeadership(post.Follower);
+        _ = post.Run(6).Leader.Operators.TryTransferLeadership(first);
         post.Run(6).Add("4@healthy").Run(0.2);
 
         Assert.Equal(["1@dead", "2@dead", "4@healthy"], post.Deliveries.Where(call => call.Node == first).Select(call => call.Item.Value));

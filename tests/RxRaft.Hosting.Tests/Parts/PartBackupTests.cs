@@ -13,7 +13,7 @@ public sealed class PartBackupTests
         await old.Start(1, 2, 3);
         await old[1].ProposeAsync("main");
         await old[1].GetPart(Notes.Part).ProposeAsync("in the snapshot");
-        await old[1].TakeSnapshotAsync();
+        await old[1].Operators.TryTakeSnapshot();
         await old[2].GetPart(Notes.Part).ProposeAsync(", in the log");
         var path = await old.Save(await old.GetService<RaftOperations>(1).CreateBackupAsync());
 

@@ -46,7 +46,7 @@ internal sealed class PartCluster : IDisposable
     {
         Advance(1);
         foreach (var node in Cluster.RunningNodes)
-            Assert.IsType<RequestOutcome.Done>(Call(node, (RaftNode own) => own.TakeSnapshotAsync()));
+            Assert.IsType<RequestOutcome.Done>(Call(node, (RaftNode own) => own.Operators.TryTakeSnapshot()));
     }
 
     /// <summary>Calls a service of a <see cref="NodeId"/> or of a <see cref="SimulatedClient"/>.</summary>

@@ -108,7 +108,7 @@ public sealed class PartTests
         Add(test, S1, 1);
         test.Advance(30);
         Add(test, S1, 1);
-        test.Call(S1, (RaftNode node) => node.TakeSnapshotAsync());
+        test.Call(S1, (RaftNode node) => node.Operators.TryTakeSnapshot());
         test.Deploy(AddBoth, S1, S2, S3);
 
         Write(test, S1, "time");
@@ -133,7 +133,7 @@ public sealed class PartTests
 
         var alarm = Assert.Single(test.Cluster[S3].Status.Alarms, alarm => alarm.Kind == AlarmKind.ApplyStopped);
         Assert.Contains("the part 'notes', which this program lacks", alarm.Message, StringComparison.Ordinal);
-        test.Call(S3, (RaftNode node) => node.TakeSnapshotAsync());
+        test.Call(S3, (RaftNode node) => node.Operators.TryTakeSnapshot());
         test.Deploy(services => AddNode(services, hasMain).AddPart(Notes.Part), S3);
         Assert.Equal("ab", Read(test, S3));
     }
@@ -189,7 +189,7 @@ public sealed class PartTests
         foreach (var node in test.Cluster.Nodes)
         {
             Assert.Contains(test.Cluster[node].Status.Alarms, alarm => alarm.Kind == AlarmKind.ApplyStopped);
-            Assert.IsType<RequestOutcome.Rejected>(test.Call(node, (RaftNode own) => own.TakeSnapshotAsync()));
+            Assert.IsType<RequestOutcome.Rejected>(test.Call(node, (RaftNode own) => own.Operators.TryTakeSnapshot()));
         }
         test.Deploy(services => AddMain(services), S1, S2, S3);
         Assert.Equal(7, Add(test, S2, 0));
@@ -365,7 +365,7 @@ public sealed class PartTests
 
     private static void AssertRejected(RejectionCause cause, string reason, Action request)
     {
-        var rejected = Assert.IsType<RequestOutcome.Rejected>(Assert.Throws<RaftRequestException>(request).Outcome);
+        var rejected = Assert.IsType<RequestOutcome.Rejected>(Assert.Throws<RaftRequestException>(request).Rejection);
         Assert.Equal(cause, rejected.Cause);
         Assert.Contains(reason, rejected.Reason, StringComparison.Ordinal);
     }

@@ -88,7 +88,7 @@ public sealed class UpgradeTests : IDisposable
     {
         test.Deploy(Release(level: 2, limit: 1), S1, S2, S3);
         Set("Acme");
-        _ = test.Cluster[test.Leader].FinishUpgradeAsync();
+        _ = test.Cluster[test.Leader].Operators.TryFinishUpgrade();
         test.Advance(delay);
 
         var level = Set("Acme acme");
@@ -141,7 +141,7 @@ public sealed class UpgradeTests : IDisposable
     private void Finish() => test.Cluster.Await(test.Use(test.Follower, (RaftOperations operations) => operations.FinishUpgradeAsync()));
 
     private void AssertCannotFinish(string reason) =>
-        Assert.Contains(reason, Assert.Throws<RaftOperationException>(Finish).Message, StringComparison.OrdinalIgnoreCase);
+        Assert.Contains(reason, Assert.Throws<RaftRequestException>(Finish).Message, StringComparison.OrdinalIgnoreCase);
 
     /// <summary>JSON has no infinity.</summary>
     private sealed class Reciprocal(int level) : JsonStateMachine<double, int, int>

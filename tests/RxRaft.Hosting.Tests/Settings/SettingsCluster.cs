@@ -46,7 +46,7 @@ internal sealed class SettingsCluster(Action<IServiceCollection>? addToNodes = n
     /// <param name="process">By default the leader.</param>
     public void Change(SettingsChange change, object? process = null)
     {
-        Assert.True(Nodes.Call(process ?? Nodes.Leader, (RaftSettings settings) => settings.ChangeAsync(change)));
+        Assert.True(Nodes.Call(process ?? Nodes.Leader, (RaftSettings settings) => settings.TryChangeAsync(change)));
         Nodes.Advance(1);
     }
 

@@ -170,7 +170,7 @@ public abstract class SettingsTests : IDisposable
 
     private bool Change(SettingsChange change)
     {
-        var isApplied = test.Call(process, (RaftSettings settings) => settings.ChangeAsync(change));
+        var isApplied = test.Call(process, (RaftSettings settings) => settings.TryChangeAsync(change));
         test.Advance(2);
         return isApplied;
     }

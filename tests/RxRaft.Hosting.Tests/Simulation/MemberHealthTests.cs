@@ -192,7 +192,7 @@ public sealed class MemberHealthTests : IDisposable
         Start(nodes: 5);
         cluster.Crash(S5);
         cluster.RunFor(Second);
-        _ = cluster[S1].TransferLeadershipAsync(S2);
+        _ = cluster[S1].Operators.TryTransferLeadership(S2);
 
         Assert.False(cluster.TryRunUntil(_ => cluster[S3].Status.FailureTolerance.Exists(tolerance => tolerance != 1), Second));
         Assert.Equal(S2, cluster.Leader);

@@ -128,7 +128,7 @@ public sealed class JudgeTests
     public void Process_whose_commands_fail_must_not_be_healthy()
     {
         var result = Swarm.Evaluate(seed: 1, swarm =>
-            swarm.WithCounter().WithRequests(_ => throw new RaftRequestException(new RequestOutcome.Unknown())));
+            swarm.WithCounter().WithRequests(_ => throw new RaftRequestException(RequestFailure.Unknown, "timed out")));
 
         Assert.Contains("a process that the cluster does not serve says so", result.Failures.Select(failure => failure.Rule));
     }

@@ -79,7 +79,7 @@ public sealed class WorkerClusterTests
 
         for (var elections = 0; elections < 9; elections++)
         {
-            test.Call(test.Leader, (RaftNode node) => node.TransferLeadershipAsync(test.Follower));
+            test.Call(test.Leader, (RaftNode node) => node.Operators.TryTransferLeadership(test.Follower));
             test.Advance(0.5);
         }
 

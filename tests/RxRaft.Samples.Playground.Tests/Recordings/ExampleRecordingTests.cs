@@ -40,7 +40,7 @@ public sealed class ExampleRecordingTests
         {
             foreach (var key in "abc")
             {
-                _ = nodes[nodes.Leader].TryProposeAsync(new KeyValueCommand.Put($"{key}", value));
+                _ = nodes[nodes.Leader].ProposeAsync(new KeyValueCommand.Put($"{key}", value));
                 nodes.RunForMilliseconds(60);
             }
         }

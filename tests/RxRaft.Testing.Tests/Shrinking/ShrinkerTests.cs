@@ -62,7 +62,7 @@ public sealed class ShrinkerTests
         cluster.RunFor(TimeSpan.FromSeconds(1));
         Assert.Throws<PropertyViolationException>(() =>
         {
-            cluster.Leader.IfSome(leader => cluster[leader].TransferLeadershipAsync(leader));
+            cluster.Leader.IfSome(leader => cluster[leader].Operators.TryTransferLeadership(leader));
             cluster.RunFor(TimeSpan.FromSeconds(1));
         });
         var shrunk = new Shrinker(() => FailOnTransfer).Shrink(recorder.RecordedRun).Single();

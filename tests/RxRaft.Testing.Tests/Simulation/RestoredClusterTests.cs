@@ -85,7 +85,7 @@ public sealed class RestoredClusterTests : IDisposable
         cluster.Restart(S1);
         cluster.RunFor(Long);
 
-        Assert.IsType<RequestOutcome.Done>(cluster.Await(cluster[S1].EndPauseAsync(ClusterPauses.Service)));
+        Assert.IsType<RequestOutcome.Done>(cluster.Await(cluster[S1].Operators.TryEndPause(ClusterPauses.Service)));
         cluster.Crash(S1);
         cluster.Restart(S1);
         cluster.RunFor(Long);
@@ -136,7 +136,7 @@ public sealed class RestoredClusterTests : IDisposable
     [Fact]
     public void Copy_without_a_quorum_does_not_show_the_snapshot_of_its_original()
     {
-        cluster.Await(cluster[S1].TakeSnapshotAsync());
+        cluster.Await(cluster[S1].Operators.TryTakeSnapshot());
         backup = cluster.BackUpStorage(S1);
         Restore(nodes: 3, S1, isCopy: true);
         cluster.Start().RunFor(Long);

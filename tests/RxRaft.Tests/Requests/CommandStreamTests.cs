@@ -119,7 +119,7 @@ public sealed class CommandStreamTests : IDisposable
         Run(Leader.ProposeInOrder(Of("1", "too large", "2")));
 
         var rejection = Assert.IsType<RaftRequestException>(AssertFailed(applied: 1, uncertain: 0));
-        Assert.Equal(RejectionCause.TooLarge, Assert.IsType<RequestOutcome.Rejected>(rejection.Outcome).Cause);
+        Assert.Equal(RejectionCause.TooLarge, rejection.Cause);
     }
 
     [Fact]
@@ -167,7 +167,7 @@ public sealed class CommandStreamTests : IDisposable
         Run(follower.ProposeInOrder(Of("1").Concat(Of("2").Delay(100 * Millisecond, scheduler))));
 
         var failure = Assert.IsType<RaftRequestException>(AssertFailed(applied: 1, uncertain: 1));
-        Assert.IsType<RequestOutcome.Unknown>(failure.Outcome);
+        Assert.Equal(RequestFailure.Unknown, failure.Failure);
     }
 
     [Fact]

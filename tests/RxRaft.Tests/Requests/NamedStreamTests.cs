@@ -211,7 +211,7 @@ public sealed class NamedStreamTests : IDisposable
     private static RequestOutcome.Rejected GetRejection(Action run)
     {
         var cause = Assert.IsType<RaftRequestException>(Assert.Throws<CommandStreamException>(run).InnerException);
-        return Assert.IsType<RequestOutcome.Rejected>(cause.Outcome);
+        return Assert.IsType<RequestOutcome.Rejected>(cause.Rejection);
     }
 
     private void Start(ulong seed = 1, Limits? limits = null)

@@ -61,7 +61,7 @@ public sealed class RaftClientTests
         cluster.AdvanceBy(1_000);
         Assert.False(result.IsCompleted);
 
-        Assert.Equal(new RequestOutcome.Done(), cluster.GetResult(cluster.Leader.TransferLeadershipAsync(follower.Id)));
+        Assert.Equal(new RequestOutcome.Done(), cluster.GetResult(cluster.Leader.Operators.TryTransferLeadership(follower.Id)));
         Assert.Equal(1, cluster.GetResult(result));
     }
 
@@ -135,7 +135,7 @@ public sealed class RaftClientTests
         var failure = cluster.GetException<RaftRequestException>(node.ProposeAsync("12345678901"));
         var outcome = Assert.IsType<RequestOutcome<int>.Rejected>(cluster.GetResult(node.TryProposeAsync("12345678901")));
 
-        Assert.IsType<RequestOutcome.Rejected>(failure.Outcome);
+        Assert.Equal(RequestFailure.Rejected, failure.Failure);
         Assert.All(new[] { failure.Message, outcome.Reason }, message =>
             Assert.Contains("the command has 11 bytes, and MaxCommandBytes is 10", message, StringComparison.Ordinal));
         Assert.Equal(1, cluster.GetResult(node.ProposeAsync("1234567890")));           // the limit is inclusive
@@ -192,7 +192,7 @@ public sealed class RaftClientTests
         Assert.Throws<ArgumentNullException>("command", () => { _ = cluster.Leader.ProposeAsync(null!); });
         Assert.Throws<ArgumentNullException>("command", () => { _ = cluster.Leader.TryProposeAsync(null!); });
         Assert.Throws<ArgumentNullException>("read", () => { _ = cluster.Leader.ReadAsync<int>(null!); });
-        Assert.Throws<ArgumentNullException>("change", () => { _ = cluster.Leader.ChangeMembershipAsync(null!); });
+        Assert.Throws<ArgumentNullException>("change", () => { _ = cluster.Leader.Operators.TryChangeMembership(null!); });
         Assert.Throws<ArgumentNullException>("work", () => { _ = cluster.Leader.RunWhileLeaderAsync(null!); });
     }
 
@@ -239,7 +239,7 @@ public sealed class RaftClientTests
 
         var failure = cluster.GetException<RaftRequestException>(result);
 
-        Assert.IsType<RequestOutcome.Unknown>(failure.Outcome);
+        Assert.Equal(RequestFailure.Unknown, failure.Failure);
         Assert.Contains("dropped the session", failure.Message, StringComparison.Ordinal);
     }
 
@@ -261,7 +261,7 @@ public sealed class RaftClientTests
 
         cluster.Reconnect(clientNode);
 
-        Assert.IsType<RequestOutcome.Unknown>(cluster.GetException<RaftRequestException>(result).Outcome);
+        Assert.Equal(RequestFailure.Unknown, cluster.GetException<RaftRequestException>(result).Failure);
     }
 
     [Fact]
@@ -302,8 +302,8 @@ public sealed class RaftClientTests
         Task[] requests =
         [
             cluster.Leader.ProposeAsync("b", cancelled), cluster.Leader.TryProposeAsync("c", cancelled),
-            cluster.Leader.ReadAsync(_ => 1, cancelled), cluster.Leader.AddMemberAsync(new NodeId(2), cancelled),
-            cluster.Leader.TransferLeadershipAsync(cluster.Follower.Id, cancelled),
+            cluster.Leader.ReadAsync(_ => 1, cancelled), cluster.Leader.Operators.TryAddMember(new NodeId(2), cancelled),
+            cluster.Leader.Operators.TryTransferLeadership(cluster.Follower.Id, cancelled),
         ];
         cluster.AdvanceBy(1_000);
 
@@ -340,9 +340,9 @@ public sealed class RaftClientTests
 
         List<Task> requests =
         [
-            node.ProposeAsync("b"), node.TryProposeAsync("b"), node.ReadAsync(_ => 1), node.AddMemberAsync(new NodeId(4)),
-            node.RemoveMemberAsync(new NodeId(2)), node.TransferLeadershipAsync(new NodeId(2)),
-            node.ChangeMembershipAsync(new MembershipChange.AddLearner(new NodeId(99))),        // S99 is not known to the transport
+            node.ProposeAsync("b"), node.TryProposeAsync("b"), node.ReadAsync(_ => 1), node.Operators.TryAddMember(new NodeId(4)),
+            node.Operators.TryRemoveMember(new NodeId(2)), node.Operators.TryTransferLeadership(new NodeId(2)),
+            node.Operators.TryChangeMembership(new MembershipChange.AddLearner(new NodeId(99))),        // S99 is not known to the transport
         ];
 
         Assert.All(requests, request => Assert.IsType<ObjectDisposedException>(request.Exception?.InnerException));

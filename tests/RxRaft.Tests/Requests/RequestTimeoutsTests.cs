@@ -125,7 +125,7 @@ public sealed class RequestTimeoutsTests
     {
         var leader = cluster.Leader;
         foreach (var follower in cluster.Followers)
-            Assert.IsType<RequestOutcome.Done>(cluster.GetResult(leader.RemoveMemberAsync(follower.Id)));
+            Assert.IsType<RequestOutcome.Done>(cluster.GetResult(leader.Operators.TryRemoveMember(follower.Id)));
         cluster.HangStorage(leader);
         return leader;
     }
@@ -136,7 +136,7 @@ public sealed class RequestTimeoutsTests
         cluster.AdvanceBy(9_999);
         Assert.False(request.IsCompleted);
         var failure = cluster.GetException<RaftRequestException>(request, seconds: 0.26);
-        var cause = Assert.IsType<RequestOutcome.Unknown>(failure.Outcome).TimeoutCause;
+        var cause = failure.TimeoutCause;
         Assert.Equal($"The request timed out, and its outcome is unknown: {cause}", failure.Message);
         return cause!;
     }

@@ -90,7 +90,7 @@ public sealed class NodeStatesTests
     {
         var cluster = ThreeNodeCluster.StartWithLeader();
         var (node, error) = (cluster.Leader, default(Exception));
-        cluster.GetResult(node.RemoveMemberAsync(node.Id));
+        cluster.GetResult(node.Operators.TryRemoveMember(node.Id));
 
         node.States.Subscribe(_ => { }, failure => error = failure);
         cluster.AdvanceBy(1_000);
@@ -169,7 +169,7 @@ public sealed class NodeStatesTests
         ThrowIn(node.States);
         using var log = node.Transitions.Subscribe(step => failures.AddRange(step.Reasons.OfType<Reason.ObserverFailed>()));
 
-        cluster.GetResult(cluster.Leader.TransferLeadershipAsync(node.Id));
+        cluster.GetResult(cluster.Leader.Operators.TryTransferLeadership(node.Id));
         cluster.GetResult(node.ProposeAsync("a"));
 
         Assert.Equal(observables.Split(' '), failures.Select(failure => failure.Observable).Order());

@@ -40,7 +40,7 @@ internal sealed class RestartableNode(bool checksDeterminism = false)
         return task.GetAwaiter().GetResult();
     }
 
-    public void TakeSnapshot() => Assert.Equal(new RequestOutcome.Done(), Await(node!.TakeSnapshotAsync()));
+    public void TakeSnapshot() => Assert.Equal(new RequestOutcome.Done(), Await(node!.Operators.TryTakeSnapshot()));
 
     /// <returns>The message; null if the node does not have this alarm.</returns>
     public string? FindAlarm(AlarmKind kind) => node!.Status.Alarms.FirstOrDefault(alarm => alarm.Kind == kind)?.Message;

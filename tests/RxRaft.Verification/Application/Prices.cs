@@ -81,7 +81,7 @@ internal sealed class Prices(Shop shop)
         var next = long.Parse(price ?? "0") + 1;
         var call = changes.Begin();
         var change = new SettingsChange().If("Prices:Price", price).Set("Prices:Price", $"{next}").Set("Prices:Copy", $"{next}");
-        if (!shop.IsQuiet && await settings.ChangeAsync(change, end)) changes.OnResult(call, next);
+        if (!shop.IsQuiet && await settings.TryChangeAsync(change, end)) changes.OnResult(call, next);
         if (!shop.IsQuiet && next % 8 == 0) await settings.SetAsync(OfferKey, "sale", end);
         if (!shop.IsQuiet && next % 8 == 1) await settings.ChangeAsync(new SettingsChange().Remove(OfferKey), end);
 

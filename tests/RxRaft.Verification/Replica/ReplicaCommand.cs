@@ -41,7 +41,7 @@ internal static class ReplicaCommand
         {
             // Only a culture finds the two spellings of é equal.
             foreach (var name in (string[])["Backup", "archive", "zip", "\u00E9", "e\u0301"]) await node.ProposeAsync(CreateCommand(name));
-            var outcome = await node.TakeSnapshotAsync();
+            var outcome = await node.Operators.TryTakeSnapshot();
             if (outcome is not RequestOutcome.Done) throw new InvalidOperationException($"{outcome}");
             foreach (var name in (string[])["tidy", "Index", "index"]) await node.ProposeAsync(CreateCommand(name));
         }

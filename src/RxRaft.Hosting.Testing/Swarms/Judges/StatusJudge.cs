@@ -74,7 +74,7 @@ internal sealed class StatusJudge(SwarmRun run)
             await operations.EnsureCanStopAsync();
             return truth.Tolerance == 0 ? "may stop, although no quorum would be left" : null;
         }
-        catch (RaftOperationException refusal)
+        catch (RaftRequestException refusal)
         {
             return truth is { MustServe: true, Tolerance: > 0 } ? $"may not stop: {refusal.Message}" : null;
         }

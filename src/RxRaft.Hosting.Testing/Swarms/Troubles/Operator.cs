@@ -199,7 +199,7 @@ internal sealed class Operator(SwarmRun run)
 
     private static void Demand(bool holds, string problem)
     {
-        if (!holds) throw new RaftOperationException(RaftOperationFailure.Rejected, problem);
+        if (!holds) throw new RaftRequestException(RequestFailure.Rejected, problem);
     }
 
     /// <summary>Takes the ids from the tables of <c>rxraft parts</c>.</summary>

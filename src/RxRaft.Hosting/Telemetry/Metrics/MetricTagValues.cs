@@ -41,7 +41,7 @@ internal static class MetricTagValues
     /// <summary>The tag for a proposal that threw an exception.</summary>
     public static string ForOutcome(Exception failure) => failure switch
     {
-        RaftRequestException { Outcome: RequestOutcome.Rejected } => Rejected,
+        RaftRequestException { Failure: RequestFailure.Rejected } => Rejected,
         RaftRequestException => Unknown,
         ResultLostException => ResultLost,
         OperationCanceledException => Cancelled,

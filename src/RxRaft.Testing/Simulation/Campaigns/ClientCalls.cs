@@ -58,13 +58,17 @@ internal sealed class ClientCalls<TState, TCommand, TResult>
         using var cancellation = new CancellationTokenSource();
         using var timer = cluster.Schedule(patience, cancellation.Cancel);
         RequestOutcome<TResult> outcome = new RequestOutcome<TResult>.Unknown();
+        var hasTimedOut = false;
         try
         {
             outcome = await send(node, cancellation.Token).ContinueInline();
+            hasTimedOut = outcome is RequestOutcome<TResult>.Unknown { TimeoutCause: not null };
         }
         catch (RaftRequestException failure)
         {
-            outcome = RequestOutcome<TResult>.From(failure.Outcome);
+            // The checks of the history then verify what IsRetrySafe promises.
+            if (failure.IsRetrySafe) outcome = new RequestOutcome<TResult>.Rejected(failure.Cause, failure.Message);
+            hasTimedOut = failure.TimeoutCause is not null;
         }
         catch (ResultLostException failure)
         {
@@ -83,7 +87,7 @@ internal sealed class ClientCalls<TState, TCommand, TResult>
             // The node has stopped, so the outcome is unknown.
         }
 
-        CheckDuration(node, start, hasTimedOut: outcome is RequestOutcome<TResult>.Unknown { TimeoutCause: not null }, earliestTimeout);
+        CheckDuration(node, start, hasTimedOut, earliestTimeout);
         return outcome;
     }
 

@@ -132,7 +132,7 @@ internal sealed class FaultInjector(SimulatedCluster cluster, SeededRandom rando
     /// <summary>The node stops at any moment of the transfer, as it does when the host's time for the shutdown is over.</summary>
     private void ShutDown(NodeId node, NodeId successor)
     {
-        if (cluster.Leader.Is(node)) _ = cluster[node].TransferLeadershipAsync(successor);
+        if (cluster.Leader.Is(node)) _ = cluster[node].Operators.TryTransferLeadership(successor);
         cluster.RunFor(random.NextBetween(TimeSpan.Zero, TimeSpan.FromMilliseconds(random.NextBool(0.6) ? 30 : 600)));
         while (cluster.IsRunning(node) && cluster.IsPaused(node)) cluster.RunFor(TimeSpan.FromMilliseconds(1));
         if (cluster.IsRunning(node) && !cluster[node].StopAsync().IsCompletedSuccessfully)      // it may have crashed meanwhile
@@ -222,14 +222,14 @@ internal sealed class FaultInjector(SimulatedCluster cluster, SeededRandom rando
         var voters = toSeq(cluster.Nodes).Filter(configuration.IsVoter).Strict();
         _ = random.NextInt(5) switch
         {
-            2 when faultKinds.LeadershipTransfers => leader.TransferLeadershipAsync(node),
+            2 when faultKinds.LeadershipTransfers => leader.Operators.TryTransferLeadership(node),
             _ when !faultKinds.MembershipChanges => null,
-            0 => leader.AddMemberAsync(node),
-            1 when voters.Count > 3 => leader.RemoveMemberAsync(voters[random.NextInt(voters.Count)]),
-            3 => leader.ChangeMembershipAsync(ChooseRandomMembers()),
+            0 => leader.Operators.TryAddMember(node),
+            1 when voters.Count > 3 => leader.Operators.TryRemoveMember(voters[random.NextInt(voters.Count)]),
+            3 => leader.Operators.TryChangeMembership(ChooseRandomMembers()),
             // With only two voters left, the cluster could not survive the loss of a node's storage.
             _ when faultKinds.StorageLosses && voters.Count <= 3 && configuration.IsVoter(node) => null,
-            _ => leader.ChangeMembershipAsync(new MembershipChange.AddLearner(node)),
+            _ => leader.Operators.TryChangeMembership(new MembershipChange.AddLearner(node)),
         };
     }
 

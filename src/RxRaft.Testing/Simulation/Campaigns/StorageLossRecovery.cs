@@ -45,7 +45,7 @@ internal sealed class StorageLossRecovery(SimulatedCluster cluster, bool restore
 
         var configuration = cluster.GetState(leader).Configuration;
         if (!loss.IsRemoved) RemoveMember(loss, cluster[leader]);
-        else if (!configuration.IsVoter(loss.Node)) cluster[leader].AddMemberAsync(loss.Node);
+        else if (!configuration.IsVoter(loss.Node)) cluster[leader].Operators.TryAddMember(loss.Node);
         else if (configuration is ClusterConfiguration.Simple) currentLoss = None;
     }
 
@@ -66,7 +66,7 @@ internal sealed class StorageLossRecovery(SimulatedCluster cluster, bool restore
     }
 
     private static void RemoveMember(StorageLoss loss, RaftNode leader) =>
-        leader.RemoveMemberAsync(loss.Node).ContinueWith(
+        leader.Operators.TryRemoveMember(loss.Node).ContinueWith(
             removal => loss.IsRemoved |= removal is { IsCompletedSuccessfully: true, Result: RequestOutcome.Done },
             CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
 

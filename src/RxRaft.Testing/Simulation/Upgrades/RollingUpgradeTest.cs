@@ -143,7 +143,7 @@ public static class RollingUpgradeTest
     private static void ThrowIfUnexpected(Task request)
     {
         if (request.Exception?.InnerException
-            is not (CommandFailedException or ResultLostException or RaftRequestException { Outcome: RequestOutcome.Rejected }))
+            is not (CommandFailedException or ResultLostException or RaftRequestException { Failure: RequestFailure.Rejected }))
             request.GetAwaiter().GetResult();
     }
 

@@ -78,7 +78,7 @@ internal sealed class RemoteFeed<TState, TCommand, TResult>(RequestSender sender
                     position, Read(stateMachine.StateSerializer, data, "the state"), (ResetCause)message.Reset),
             ],
             _ => throw new RaftRequestException(
-                new RequestOutcome.Unknown(), "The node has sent an item that this client does not know: update RxRaft"),
+                RequestFailure.Unknown, "The node has sent an item that this client does not know: update RxRaft"),
         };
     }
 

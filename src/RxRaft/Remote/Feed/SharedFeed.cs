@@ -118,7 +118,7 @@ internal sealed class SharedFeed<TState, TCommand, TResult>(RemoteFeed<TState, T
             {
                 if (!await items.MoveNextAsync()) yield break;
             }
-            catch (RaftRequestException failure) when (failure.Outcome is RequestOutcome.Rejected(RejectionCause.ResetRequired, _))
+            catch (RaftRequestException failure) when (failure.Cause == RejectionCause.ResetRequired)
             {
                 yield break;
             }

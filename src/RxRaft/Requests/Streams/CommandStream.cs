@@ -176,7 +176,7 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
         {
             count = await streams.ClaimForRun(claim, next, cancellationToken).ContinueInline();
         }
-        catch (RaftRequestException failure) when (failure.Outcome is RequestOutcome.Rejected(RejectionCause.SessionExpired, _))
+        catch (RaftRequestException failure) when (failure.Cause == RejectionCause.SessionExpired)
         {
             return false;
         }
@@ -230,7 +230,7 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
     {
         // After a command that has failed, the session applies no other.
         var uncertainCount = cause is CommandFailedException ? 0 : window.CountUncertain();
-        if (uncertainCount > 0 && cause is RaftRequestException { Outcome: RequestOutcome.Rejected rejected })
+        if (uncertainCount > 0 && cause is RaftRequestException { Rejection: { } rejected })
             cause = RaftRequestException.ForRejectedRetry(rejected);
         return new(appliedCount, uncertainCount, lostResult ?? cause);
     }

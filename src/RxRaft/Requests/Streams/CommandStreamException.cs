@@ -6,7 +6,7 @@ namespace RxRaft;
 /// <see cref="UncertainCount"/> more. No later command was applied, and none ever will be. For a named stream, both numbers
 /// count only this run.
 /// </remarks>
-public sealed class CommandStreamException : Exception
+public sealed class CommandStreamException : RaftException
 {
     /// <summary>Creates the exception for a stream that has ended at the command after the applied ones.</summary>
     /// <exception cref="ArgumentNullException">The cause is null.</exception>
@@ -26,6 +26,9 @@ public sealed class CommandStreamException : Exception
     /// only a stream of <c>ProposeResumable</c> can be continued.
     /// </summary>
     public int UncertainCount { get; }
+
+    /// <summary>Whether no command of this run was or may be applied. <c>ProposeResumable</c> can run again in any case.</summary>
+    public override bool IsRetrySafe => AppliedCount == 0 && UncertainCount == 0;
 
     private static string CreateMessage(long appliedCount, int uncertainCount, Exception cause)
     {

@@ -154,9 +154,10 @@ internal static class Handshake
             : throw new ConnectionRejectedException(ConnectionRejectionReason.NoCommonVersion, TextFormat.Invariant(
                 $"The peer selected version {welcome.Version}, but this node supports only version {Version}"));
 
-    private static ConnectionRejectedException CreateException(Proto.Rejection rejection) => new(
-        rejection.Reason <= (uint)Enum.GetValues<ConnectionRejectionReason>()[^1]
-            ? (ConnectionRejectionReason)rejection.Reason
-            : ConnectionRejectionReason.Other,
-        TextFormat.Invariant($"The peer rejected the connection for reason {rejection.Reason}: {SanitizeForLog(rejection.Detail)}"));
+    private static ConnectionRejectedException CreateException(Proto.Rejection rejection)
+    {
+        var reason = unchecked((ConnectionRejectionReason)rejection.Reason);
+        var message = $"The peer rejected the connection: {SanitizeForLog(rejection.Detail)}";
+        return new(Enum.IsDefined(reason) ? reason : ConnectionRejectionReason.Other, message);
+    }
 }

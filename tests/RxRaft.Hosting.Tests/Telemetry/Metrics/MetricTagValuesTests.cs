@@ -11,7 +11,7 @@ public sealed class MetricTagValuesTests
             MetricTagValues.ForOutcome(new RequestOutcome<int>.NotLeader(None)),
             MetricTagValues.ForOutcome(new RequestOutcome<int>.Busy("")),
             MetricTagValues.ForOutcome(new RequestOutcome<int>.Unknown()),
-            MetricTagValues.ForOutcome(new RequestOutcome<int>.Rejected(RejectionCause.Other, "")),
+            MetricTagValues.ForOutcome(new RequestOutcome<int>.Rejected(RejectionCause.Unspecified, "")),
             MetricTagValues.ForOutcome(new RequestOutcome<int>.SessionExpired(new SessionId(1))),
             MetricTagValues.ForOutcome(new OperationCanceledException()),
             MetricTagValues.ForOutcome(new ObjectDisposedException("")),
@@ -26,8 +26,8 @@ public sealed class MetricTagValuesTests
     public void Exception_with_an_outcome_has_the_tag_of_that_outcome()
     {
         Assert.Equal(
-            "rejected", MetricTagValues.ForOutcome(new RaftRequestException(new RequestOutcome.Rejected(RejectionCause.Other, "no"))));
-        Assert.Equal("unknown", MetricTagValues.ForOutcome(new RaftRequestException(new RequestOutcome.Unknown())));
+            "rejected", MetricTagValues.ForOutcome(new RaftRequestException(new RequestOutcome.Rejected(RejectionCause.Unspecified, "no"))));
+        Assert.Equal("unknown", MetricTagValues.ForOutcome(new RaftRequestException(RequestFailure.Unknown, "timed out")));
         Assert.Equal("result_lost", MetricTagValues.ForOutcome(new ResultLostException("")));
     }
 }

@@ -50,6 +50,6 @@ public sealed class WholeClusterTests
         workload.CheckRecovery(1_000);
 
         RequestOutcome Change(MembershipChange change) =>
-            world.Await(cluster.Leader.Node.ChangeMembershipAsync(change), 3_000, "A change of the members ends");
+            world.Await(cluster.Leader.Node.Operators.TryChangeMembership(change), 3_000, "A change of the members ends");
     });
 }

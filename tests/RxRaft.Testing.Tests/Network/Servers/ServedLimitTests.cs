@@ -21,7 +21,7 @@ public sealed class ServedLimitTests
         cluster.AwaitLeader();
         var client = new ScriptedClient(server);
         world.Check(client.Statuses is [{ Status: { IsReady: false, Leader: 0 } }], "A paused node says so");
-        _ = server.Node.EndPauseAsync(ClusterPauses.Service);
+        _ = server.Node.Operators.TryEndPause(ClusterPauses.Service);
         world.Await(() => client.Statuses[^1].Status is { IsReady: true, Leader: 1 }, 50, "A node that resumes says so");
     });
 

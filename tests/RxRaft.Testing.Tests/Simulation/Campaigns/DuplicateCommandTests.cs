@@ -33,7 +33,7 @@ public sealed class DuplicateCommandTests
         store.Cluster.Network.CreateTransport(client).Send(leader, lastForward.Single());
         var failure = Assert.Throws<RaftRequestException>(() => store.Cluster.Await(request, TimeSpan.FromSeconds(10)));
 
-        Assert.IsType<RequestOutcome.Unknown>(failure.Outcome);
+        Assert.Equal(RequestFailure.Unknown, failure.Failure);
         Assert.Equal("012", store.Cluster.Await(store.Get(leader, "k")));
     }
 

@@ -25,7 +25,7 @@ public sealed class WorkloadTests
         var step = Raft.Step(state, input);
         return input is Input.Propose(var proposals) && state.Role is Role.Leader && state.Log.LastIndex.Value % 5 == 0
                && proposals[0].Payload is Payload.Command command
-            ? step.Answer(command.Request, new RequestOutcome.Rejected(RejectionCause.Other, "no"))
+            ? step.Answer(command.Request, new RequestOutcome.Rejected(RejectionCause.Unspecified, "no"))
             : step;
     }
 }

@@ -70,8 +70,8 @@ public sealed class IdentificationTests
         store.Redeploy(node, isRestored ? BackUpAndRestart(store, node) : StorageBackup.Blank);
         store.RunForMilliseconds(100);
 
-        Assert.IsType<RequestOutcome.Done>(store.Cluster.Await(store[store.Leader].RemoveMemberAsync(node)));
-        Assert.IsType<RequestOutcome.Done>(store.Cluster.Await(store[store.Leader].AddMemberAsync(node)));
+        Assert.IsType<RequestOutcome.Done>(store.Cluster.Await(store[store.Leader].Operators.TryRemoveMember(node)));
+        Assert.IsType<RequestOutcome.Done>(store.Cluster.Await(store[store.Leader].Operators.TryAddMember(node)));
         store.Cluster.Crash(store.Leader);
         store.RunForMilliseconds(2_000);
 
@@ -119,10 +119,10 @@ public sealed class IdentificationTests
         store.RunForMilliseconds(2_000);
         Assert.Empty(store.Cluster.Leaders);
 
-        Assert.IsType<RequestOutcome.Done>(store.Cluster.Await(store[S1].TrustStorageAsync()));
+        Assert.IsType<RequestOutcome.Done>(store.Cluster.Await(store[S1].Operators.TryTrustStorage()));
 
         Assert.Equal("value", store.ReadValue(S1));
-        Assert.IsType<RequestOutcome.Rejected>(store.Cluster.Await(store[S2].TrustStorageAsync()));
+        Assert.IsType<RequestOutcome.Rejected>(store.Cluster.Await(store[S2].Operators.TryTrustStorage()));
     }
 
     [Fact]

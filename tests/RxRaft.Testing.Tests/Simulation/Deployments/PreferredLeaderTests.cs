@@ -104,7 +104,7 @@ public sealed class PreferredLeaderTests : IDisposable
     {
         Start(3, 2, 1);
         AwaitLeader(S1);
-        store.Cluster.Await(Cluster[S1].TransferLeadershipAsync(S3));
+        store.Cluster.Await(Cluster[S1].Operators.TryTransferLeadership(S3));
 
         Cluster.RunFor(5 * Second);
         Assert.Equal(S3, store.Leader);
@@ -116,7 +116,7 @@ public sealed class PreferredLeaderTests : IDisposable
     public void Operator_can_choose_the_current_leader()
     {
         StartWithoutFirst(2, 1, 1);
-        store.Cluster.Await(Cluster[store.Leader].TransferLeadershipAsync(store.Leader));
+        store.Cluster.Await(Cluster[store.Leader].Operators.TryTransferLeadership(store.Leader));
         Cluster.Restart(S1);
         Cluster.RunFor(3 * Second);
 
@@ -129,7 +129,7 @@ public sealed class PreferredLeaderTests : IDisposable
         Start(2, 1, 1);
         AwaitLeader(S1);
         _ = Cluster[S1].BeginShutdownAsync();
-        store.Cluster.Await(Cluster[S1].TransferLeadershipAsync(S2));
+        store.Cluster.Await(Cluster[S1].Operators.TryTransferLeadership(S2));
         transfers.Clear();
 
         Cluster.RunFor(4 * Second);

@@ -28,7 +28,7 @@ public sealed class DamagedSnapshotTests : IDisposable
         leader = cluster.Leader.Single();
         var followers = options.Configuration.Members.Where(node => node != leader).ToList();
         (follower, other) = (followers[0], followers[1]);
-        foreach (var node in options.Configuration.Members) cluster.Await(cluster[node].TakeSnapshotAsync());
+        foreach (var node in options.Configuration.Members) cluster.Await(cluster[node].Operators.TryTakeSnapshot());
         cluster.Events.Subscribe(simulationEvent =>
         {
             if (simulationEvent is SimulationEvent.Stepped step)
@@ -56,7 +56,7 @@ public sealed class DamagedSnapshotTests : IDisposable
     {
         cluster.GetStorage(leader).DamageSnapshot();
 
-        Assert.IsType<RequestOutcome.Done>(cluster.Await(cluster[leader].AddMemberAsync(S4)));
+        Assert.IsType<RequestOutcome.Done>(cluster.Await(cluster[leader].Operators.TryAddMember(S4)));
 
         AssertRepaired(leader, isFromLeader: false);
         Assert.Equal("a", cluster.Await(GetNode(S4).ReadAsync(text => text)));
@@ -107,7 +107,7 @@ public sealed class DamagedSnapshotTests : IDisposable
         RunForASecond();
         Assert.True(cluster.GetStorage(follower).IsSnapshotDamaged);
 
-        cluster.Await(cluster[leader].TransferLeadershipAsync(other));      // as the alarm says
+        cluster.Await(cluster[leader].Operators.TryTransferLeadership(other));      // as the alarm says
         RunForASecond();
         Assert.Equal("a", cluster.Await(GetNode(follower).ReadAsync(text => text)));
         Assert.False(cluster.GetStorage(follower).IsSnapshotDamaged);

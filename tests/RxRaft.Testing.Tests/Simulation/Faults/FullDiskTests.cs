@@ -22,7 +22,7 @@ public sealed class FullDiskTests : IDisposable
         foreach (var node in nodes)
         {
             var failure = Assert.Throws<RaftRequestException>(() => store.Cluster.Await(store.Put(node, "k", "rejected")));
-            Assert.IsType<RequestOutcome.Rejected>(failure.Outcome);
+            Assert.Equal(RequestFailure.Rejected, failure.Failure);
             Assert.Equal(Some("old"), store.Cluster.Await(store.Get(node, "k")));
             Assert.True(store[node].State.HasAlarm(AlarmKind.SnapshotFailed));
         }

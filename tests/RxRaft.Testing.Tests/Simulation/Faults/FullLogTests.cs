@@ -89,7 +89,7 @@ public sealed class FullLogTests : IDisposable
         cluster.RunFor(TimeSpan.FromSeconds(2));
 
         Assert.Equal(RejectionCause.LogFull, ProposeMany(other, maxTime: TimeSpan.FromSeconds(1))?.Cause);
-        var change = cluster[cluster.Leader.Single()].RemoveMemberAsync(leader);
+        var change = cluster[cluster.Leader.Single()].Operators.TryRemoveMember(leader);
         Assert.IsType<RequestOutcome.Done>(cluster.Await(change, TimeSpan.FromSeconds(5)));
     }
 
@@ -100,7 +100,7 @@ public sealed class FullLogTests : IDisposable
         Assert.Equal(RejectionCause.LogFull, ProposeMany(follower, maxTime: TimeSpan.FromSeconds(1))?.Cause);
         cluster.RunFor(TimeSpan.FromSeconds(1));
 
-        var change = cluster[cluster.Leader.Single()].AddMemberAsync(S4);
+        var change = cluster[cluster.Leader.Single()].Operators.TryAddMember(S4);
         Assert.IsType<RequestOutcome.Done>(cluster.Await(change, TimeSpan.FromSeconds(5)));
     }
 
@@ -114,7 +114,7 @@ public sealed class FullLogTests : IDisposable
             Assert.True(cluster.TryRunUntil(_ => command.IsCompleted, maxTime), $"command {i}");
             Assert.All(cluster.RunningNodes.Select(id => cluster.GetState(id).Log),
                 log => Assert.InRange(log.Size - log.GetSizeUpTo(log.Base.Index), 0, 1.3 * Limit));
-            if (command.Exception?.InnerException is RaftRequestException failure) return (RequestOutcome.Rejected)failure.Outcome;
+            if (command.Exception?.InnerException is RaftRequestException failure) return failure.Rejection!;
         }
 
         return null;

@@ -101,7 +101,7 @@ public sealed class RefusedConnectionTests
         var old = RefuseAll(store);
         var target = toSeq(store.Cluster.Nodes).Filter(node => node != old && node != store.Leader).Head;
 
-        _ = store[store.Leader].TransferLeadershipAsync(target);
+        _ = store[store.Leader].Operators.TryTransferLeadership(target);
         store.Cluster.RunFor(FromMilliseconds(20));
 
         Assert.Equal(target, store.Leader);

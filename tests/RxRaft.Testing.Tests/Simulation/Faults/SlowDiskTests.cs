@@ -106,7 +106,7 @@ public sealed class SlowDiskTests
         using var cluster = StartSlow();
         var target = GetFollower(cluster);
 
-        var outcome = cluster.Await(cluster[cluster.Leader.Single()].TransferLeadershipAsync(target));
+        var outcome = cluster.Await(cluster[cluster.Leader.Single()].Operators.TryTransferLeadership(target));
 
         Assert.IsType<RequestOutcome.Done>(outcome);
         Assert.Equal(target, cluster.Leader);
@@ -117,7 +117,7 @@ public sealed class SlowDiskTests
     {
         using var cluster = StartSlow(options => options with { NewMembers = [S4] });
 
-        var change = cluster[cluster.Leader.Single()].AddMemberAsync(S4);
+        var change = cluster[cluster.Leader.Single()].Operators.TryAddMember(S4);
         ProposeFor(cluster, cluster.Leader.Single(), seconds: 90, interval: 1);
 
         Assert.IsType<RequestOutcome.Done>(cluster.Await(change));
@@ -150,7 +150,7 @@ public sealed class SlowDiskTests
         using var cluster = StartWithSlowFollowers();
         var target = GetFollower(cluster);
 
-        var transfer = cluster[cluster.Leader.Single()].TransferLeadershipAsync(target);
+        var transfer = cluster[cluster.Leader.Single()].Operators.TryTransferLeadership(target);
 
         Assert.IsType<RequestOutcome.Done>(cluster.Await(transfer));
     }
@@ -160,7 +160,7 @@ public sealed class SlowDiskTests
     {
         using var cluster = StartWithSlowFollowers();
 
-        var change = cluster[cluster.Leader.Single()].RemoveMemberAsync(GetFollower(cluster));
+        var change = cluster[cluster.Leader.Single()].Operators.TryRemoveMember(GetFollower(cluster));
         ProposeFor(cluster, cluster.Leader.Single(), seconds: 30, interval: 1);
 
         Assert.IsType<RequestOutcome.Done>(cluster.Await(change));

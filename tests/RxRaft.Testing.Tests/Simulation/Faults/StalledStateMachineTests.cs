@@ -85,7 +85,7 @@ public sealed class StalledStateMachineTests : IDisposable
         var failing = Followers[0];
         Cluster.Redeploy(failing, () => Cluster.SetStateMachine(failing, new StateMachineWithLittleMemory()));
         store.RunForMilliseconds(2_000);
-        Assert.IsType<RequestOutcome.Done>(store.Cluster.Await(store[leader].TransferLeadershipAsync(failing)));
+        Assert.IsType<RequestOutcome.Done>(store.Cluster.Await(store[leader].Operators.TryTransferLeadership(failing)));
 
         _ = store.Append(failing, "key", "value");
         store.RunForMilliseconds(750);

@@ -56,7 +56,7 @@ public sealed class SteadyTrafficTests
     public void Damaged_snapshot_is_reported_and_replaced()
     {
         using var cluster = Start(ProtocolOptions.Default);
-        _ = cluster[S1].TakeSnapshotAsync();
+        _ = cluster[S1].Operators.TryTakeSnapshot();
         RunTraffic(cluster, seconds: 1);
         var alarms = new List<Alarm>();
         cluster[S1].Alarms.Subscribe(alarms.AddRange);
@@ -152,7 +152,7 @@ public sealed class SteadyTrafficTests
         var leader = cluster.GetNode<int, int, int>(cluster.Leader.Single());
 
         if (joinsByItself) cluster.Redeploy(S4, () => cluster.SetListedMembers(S4, ClusterConfiguration.Of(1, 2, 3, 4)));
-        else _ = leader.AddMemberAsync(S4);
+        else _ = leader.Operators.TryAddMember(S4);
         cluster.SlowDownStorage(S4, TimeSpan.FromMilliseconds(writeMilliseconds));
         for (var i = 0; i < 1_000 && !leader.State.Configuration.IsVoter(S4); i++)
         {

@@ -40,7 +40,7 @@ public sealed class ElapsedTimeTests
             if (random.NextBool(0.3)) cluster.Redeploy(isolated, () => { });
             cluster.Network.HealAll();
             cluster.RunFor(TimeSpan.FromSeconds(0.5));
-            cluster.Await(cluster[(NodeId)cluster.Leader].TransferLeadershipAsync(isolated));
+            cluster.Await(cluster[(NodeId)cluster.Leader].Operators.TryTransferLeadership(isolated));
 
             var elapsed = ReadClock(cluster, isolated) - before;
 

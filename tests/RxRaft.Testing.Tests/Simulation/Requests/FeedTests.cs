@@ -124,7 +124,7 @@ public sealed class FeedTests : IDisposable
         Exception? error = null;
         GetNode(Leader).ObserveChanges(start, allowReset: false).Subscribe(item => Assert.Fail($"{item}"), failure => error = failure);
 
-        var rejected = Assert.IsType<RequestOutcome.Rejected>(Assert.IsType<RaftRequestException>(error).Outcome);
+        var rejected = Assert.IsType<RequestOutcome.Rejected>(Assert.IsType<RaftRequestException>(error).Rejection);
         Assert.Equal(RejectionCause.ResetRequired, rejected.Cause);
     }
 
@@ -135,7 +135,7 @@ public sealed class FeedTests : IDisposable
         var follower = Follower;
         Propose(1, 2);
         cluster.RunFor(Second);
-        cluster.Await(cluster[follower].TakeSnapshotAsync());
+        cluster.Await(cluster[follower].Operators.TryTakeSnapshot());
         var atSnapshot = all[^1].Position;
         Propose(3);
 
@@ -155,7 +155,7 @@ public sealed class FeedTests : IDisposable
         var items = Subscribe(Follower);
         cluster.Network.IsolateNode(Follower);
         Propose(1, 2, 3, 4, 5, 6);
-        cluster.Await(cluster[Leader].TakeSnapshotAsync());
+        cluster.Await(cluster[Leader].Operators.TryTakeSnapshot());
 
         cluster.Network.HealAll();
         cluster.RunFor(2 * Second);
@@ -364,7 +364,7 @@ public sealed class FeedTests : IDisposable
         var next = Subscribe(Leader);
         Propose(2);
 
-        var rejected = Assert.IsType<RequestOutcome.Rejected>(Assert.IsType<RaftRequestException>(error).Outcome);
+        var rejected = Assert.IsType<RequestOutcome.Rejected>(Assert.IsType<RaftRequestException>(error).Rejection);
         Assert.Equal(RejectionCause.TooManySubscribers, rejected.Cause);
         Assert.Equal(("Start 0, +1=1, +2=3", "Start 1, +2=3"), (Describe(staying), Describe(next)));
     }

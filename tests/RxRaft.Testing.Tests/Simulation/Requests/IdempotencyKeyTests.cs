@@ -47,7 +47,7 @@ public sealed class IdempotencyKeyTests
 
         cluster.Network.HealAll();
 
-        Assert.IsType<RequestOutcome.Unknown>(Assert.Throws<RaftRequestException>(() => cluster.Await(isolated)).Outcome);
+        Assert.Equal(RequestFailure.Unknown, Assert.Throws<RaftRequestException>(() => cluster.Await(isolated)).Failure);
         Assert.Equal(2, cluster.Await(cluster.Old(S1).ReadAsync(state => state.Balance)));
     }
 
@@ -84,7 +84,7 @@ public sealed class IdempotencyKeyTests
 
         cluster.Network.HealAll();
 
-        Assert.IsType<RequestOutcome.Unknown>(Assert.Throws<RaftRequestException>(() => cluster.Await(repetition)).Outcome);
+        Assert.Equal(RequestFailure.Unknown, Assert.Throws<RaftRequestException>(() => cluster.Await(repetition)).Failure);
         Assert.Equal(1, cluster.Await(cluster.Old(S1).ReadAsync(state => state.Balance)));
     }
 

@@ -81,7 +81,7 @@ public sealed class IdleClientTests : IDisposable
         cluster.Network.HealAll();
 
         var failure = Assert.Throws<RaftRequestException>(() => cluster.Await(request));
-        Assert.IsType<RequestOutcome.Unknown>(failure.Outcome);
+        Assert.Equal(RequestFailure.Unknown, failure.Failure);
         Assert.Contains("SessionLifetime", failure.Message, StringComparison.Ordinal);
         Assert.Equal(1, cluster.Await(Deposit(follower, 1)) / 1_000);
     }
@@ -97,7 +97,7 @@ public sealed class IdleClientTests : IDisposable
             cluster.Await(Deposit(leader, 1));
         }
 
-        cluster.Await(cluster[leader].TakeSnapshotAsync());
+        cluster.Await(cluster[leader].Operators.TryTakeSnapshot());
     }
 
     private void LoseNextMessage()

@@ -39,7 +39,7 @@ public sealed class KeyMemoryTests : IDisposable
     public void Results_from_a_snapshot_count_and_still_answer_their_keys()
     {
         Assert.Equal(10, Enumerable.Range(0, 12).Count(IsAccepted));
-        cluster.Await(cluster[Node].TakeSnapshotAsync(), Lifetime);
+        cluster.Await(cluster[Node].Operators.TryTakeSnapshot(), Lifetime);
 
         cluster.Crash(Node);
         cluster.Restart(Node);

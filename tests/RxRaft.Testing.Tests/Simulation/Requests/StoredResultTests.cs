@@ -46,7 +46,7 @@ public sealed class StoredResultTests : IDisposable
         for (var i = 0; i < 3; i++)
         {
             cluster.Await(Node(S1).ProposeAsync("ordinary"));
-            Assert.IsType<RequestOutcome.Done>(cluster.Await(cluster[S1].TakeSnapshotAsync()));
+            Assert.IsType<RequestOutcome.Done>(cluster.Await(cluster[S1].Operators.TryTakeSnapshot()));
         }
 
         Assert.Matches("1 cannot be kept. The first: ArgumentException: .*infinity", Assert.Single(warnings));
@@ -94,7 +94,7 @@ public sealed class StoredResultTests : IDisposable
         var stream = Node(follower).ProposeInOrder(Seq("ordinary", "NaN", "ordinary").ToObservable()).Do(share => results.Add(share.Count));
         var ended = stream.ToTask();
         cluster.RunFor(TimeSpan.FromMilliseconds(30));
-        cluster.Await(cluster[leader].TakeSnapshotAsync());
+        cluster.Await(cluster[leader].Operators.TryTakeSnapshot());
         cluster.Network.HealAll();
 
         var failure = Assert.Throws<CommandStreamException>(() => cluster.Await(ended));
@@ -125,7 +125,7 @@ public sealed class StoredResultTests : IDisposable
     private void SnapshotAndRestart(NodeId node)
     {
         cluster.RunFor(TimeSpan.FromMilliseconds(100));
-        Assert.IsType<RequestOutcome.Done>(cluster.Await(cluster[node].TakeSnapshotAsync()));
+        Assert.IsType<RequestOutcome.Done>(cluster.Await(cluster[node].Operators.TryTakeSnapshot()));
         cluster.Redeploy(node, () => { });
     }
 

@@ -86,7 +86,7 @@ public sealed class TimerTests : IDisposable
     public void Timer_survives_a_snapshot_and_a_restart_of_all_nodes()
     {
         Propose(new(Add: 1, After: 5 * Second));
-        foreach (var node in cluster.Nodes) _ = cluster[node].TakeSnapshotAsync();
+        foreach (var node in cluster.Nodes) _ = cluster[node].Operators.TryTakeSnapshot();
         cluster.RunFor(3 * Second);
 
         RestartAll(outage: TimeSpan.Zero);

@@ -71,7 +71,7 @@ public sealed class WallClockTests : IDisposable
         cluster.Crash(Leader);
         AssertTrueDate(wrong);
         cluster.RunFor(60 * Second);
-        _ = cluster[Leader].TransferLeadershipAsync(wrong);
+        _ = cluster[Leader].Operators.TryTransferLeadership(wrong);
         cluster.RunFor(Second);
 
         Assert.Equal(wrong, Leader);
@@ -148,7 +148,7 @@ public sealed class WallClockTests : IDisposable
         foreach (var node in cluster.Nodes.Where(node => node != wrong)) cluster.Crash(node);
         cluster.Restart(right);
         cluster.RunFor(3 * Second);
-        _ = cluster[Leader].TransferLeadershipAsync(right);
+        _ = cluster[Leader].Operators.TryTransferLeadership(right);
         cluster.RunFor(Second);
 
         Assert.Equal(right, Leader);

@@ -124,15 +124,15 @@ public sealed class DocumentedChangeTests
         {
             var node = new NodeId(++lastNode);
             Start(node, release);
-            ChangeMembership(leader => leader.AddMemberAsync(node));
+            ChangeMembership(leader => leader.Operators.TryAddMember(node));
             Check(node);
-            ChangeMembership(leader => leader.RemoveMemberAsync(node));
+            ChangeMembership(leader => leader.Operators.TryRemoveMember(node));
             cluster.Crash(node);
         }
 
         public void TakeSnapshots()
         {
-            foreach (var node in Voters) Assert.IsType<RequestOutcome.Done>(cluster.Await(cluster[node].TakeSnapshotAsync()));
+            foreach (var node in Voters) Assert.IsType<RequestOutcome.Done>(cluster.Await(cluster[node].Operators.TryTakeSnapshot()));
         }
 
         public void WaitForSnapshotsAt(int level) => Assert.True(
@@ -178,7 +178,7 @@ public sealed class DocumentedChangeTests
                 return true;
             }
             catch (Exception failure) when (failure is CommandFailedException
-                or RaftRequestException { Outcome: RequestOutcome.Rejected { Cause: RejectionCause.UnsupportedFeatureLevel } })
+                or RaftRequestException { Cause: RejectionCause.UnsupportedFeatureLevel })
             {
                 return false;
             }

@@ -11,7 +11,7 @@ public sealed class FeatureLevelTests
     {
         using var cluster = StartOld();
         cluster.Deploy(new NewAccount(), S1);
-        cluster.Await(cluster[(NodeId)cluster.Leader].TransferLeadershipAsync(S1));
+        cluster.Await(cluster[(NodeId)cluster.Leader].Operators.TryTransferLeadership(S1));
         Assert.Equal(11, cluster.Await(cluster.New(S1).ProposeAsync(new NewAccount.Deposit(1))));
 
         Assert.Equal("2 of 3 nodes cannot apply level 2 yet: upgrade S2 S3", cluster.AwaitRejection(Reset(cluster, S1)));
@@ -71,7 +71,7 @@ public sealed class FeatureLevelTests
     {
         using var cluster = StartOld();
         cluster.Deploy(new NewAccount(), S1, S2);
-        cluster.Await(cluster[(NodeId)cluster.Leader].TransferLeadershipAsync(S2));
+        cluster.Await(cluster[(NodeId)cluster.Leader].Operators.TryTransferLeadership(S2));
         cluster.RunFor(TimeSpan.FromSeconds(1));
         cluster.Crash(S1);
 
@@ -178,7 +178,7 @@ public sealed class FeatureLevelTests
         using var cluster = new SimulatedCluster(options, new System.Reactive.Concurrency.HistoricalScheduler()).Start();
         cluster.Deploy(new OldAccount(), S2);
 
-        var outcome = cluster.Await(cluster[S1].AddMemberAsync(S2));
+        var outcome = cluster.Await(cluster[S1].Operators.TryAddMember(S2));
 
         Assert.Matches("S2 cannot apply feature level 2", Assert.IsType<RequestOutcome.Rejected>(outcome).Reason);
     }

@@ -44,7 +44,7 @@ internal sealed class WalletCluster : IDisposable
         RestartAll(new Wallet());
     }
 
-    public void TakeSnapshot() => Assert.IsType<RequestOutcome.Done>(Cluster.Await(Main.TakeSnapshotAsync()));
+    public void TakeSnapshot() => Assert.IsType<RequestOutcome.Done>(Cluster.Await(Main.Operators.TryTakeSnapshot()));
 
     public void RestartAll(Wallet release) => Restart(release, S1, S2, S3);
 

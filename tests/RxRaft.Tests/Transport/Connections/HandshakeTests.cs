@@ -68,7 +68,7 @@ public sealed class HandshakeTests
         var rejection = new Proto.Rejection { Reason = 77, Detail = "later" }.ToByteArray();
         var failure   = Assert.Throws<ConnectionRejectedException>(() => Handshake.ProcessReply(
             new(Proto.Kind.Rejection, rejection.Length, 0), new ReadOnlySequence<byte>(rejection)));
-        Assert.Equal((ConnectionRejectionReason.Other, "The peer rejected the connection for reason 77: later"),
+        Assert.Equal((ConnectionRejectionReason.Other, "The peer rejected the connection: later"),
             (failure.Reason, failure.Message));
     }
 

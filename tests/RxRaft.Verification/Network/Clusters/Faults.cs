@@ -76,7 +76,7 @@ internal sealed class Faults
 
     private static Action? Transfer(Server server, Host other, int length)
     {
-        if (other is Server target) _ = server.Node.TransferLeadershipAsync(target.Id);
+        if (other is Server target) _ = server.Node.Operators.TryTransferLeadership(target.Id);
         return null;
     }
 

@@ -52,9 +52,9 @@ internal static class Outcomes
     public static bool Says(this Exception? error, string text) => error?.Message.Contains(text) == true;
 
     public static bool IsRejection(this Exception? error, RejectionCause cause) =>
-        error is RaftRequestException { Outcome: RequestOutcome.Rejected rejected } && rejected.Cause == cause;
+        error is RaftRequestException { Rejection: { } rejected } && rejected.Cause == cause;
 
     public static Exception? GetError(this Task call) => call.Exception?.InnerException;
 
-    public static bool IsUnknown(this Task call) => call.GetError() is RaftRequestException { Outcome: RequestOutcome.Unknown };
+    public static bool IsUnknown(this Task call) => call.GetError() is RaftRequestException { Failure: RequestFailure.Unknown };
 }

@@ -116,7 +116,7 @@ internal sealed class BackgroundWorkRun
 
             var state = cluster.GetState(leader);
             isCopy = state.CommitIndex <= restored.Log.LastIndex || state.CommittedMetadata.IsPaused(ClusterPauses.Outbox);
-            _ = cluster[leader].EndPauseAsync(ClusterPauses.Outbox);
+            _ = cluster[leader].Operators.TryEndPause(ClusterPauses.Outbox);
         }
 
         RequireAllDone(cluster);
