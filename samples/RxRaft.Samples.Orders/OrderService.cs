@@ -1,5 +1,6 @@
 using System.Net;
 using OpenTelemetry.Metrics;
+using RxRaft;
 using RxRaft.Hosting;
 using ShopNode = RxRaft.RaftNode<Orders.Book, Orders.Command, Orders.Order?>;
 
@@ -12,16 +13,17 @@ internal static class OrderService
     private const int MaxItemLength = 100;
 
     /// <summary>Adds the node. The tests call this too, with another sender of mails.</summary>
-    public static void AddShop<TSender>(this IServiceCollection services, IConfiguration section)
+    public static void AddShop<TSender>(this IServiceCollection services, IConfiguration configuration)
         where TSender : class, IOutboxHandler<Mail> =>
-        services.AddRaft(section, new Shop())
-            .AddOutbox<Mail, TSender>(pending: book => book.Unsent, done: key => new MailSent(key))
+        services.AddRaft(configuration.GetSection("Raft"), new Shop())
+            .AddOutbox<Mail, TSender>(
+                pending: book => book.Unsent, done: key => new MailSent(key), configuration.GetSection("Mails").Get<OutboxOptions>())
             .ServeClients();
 
     public static WebApplication Create(string[] args)
     {
         var builder = WebApplication.CreateBuilder(args);
-        builder.Services.AddShop<MailSender>(builder.Configuration.GetSection("Raft"));
+        builder.Services.AddShop<MailSender>(builder.Configuration);
         builder.Services.AddOpenTelemetry().WithMetrics(metrics => metrics.AddMeter("RxRaft").AddPrometheusExporter());
 
         // Only for a trial on this machine. The sample RxRaft.Samples.FeatureFlags shows how to authenticate operators.

@@ -21,7 +21,7 @@ public sealed class RaftLockProvider
     /// <param name="options">The cluster, whose nodes have called <c>AddLocks</c>.</param>
     /// <param name="leases">For the locks of this provider; null for the defaults.</param>
     /// <exception cref="ArgumentException">An option is wrong; the message names it.</exception>
-    public static RaftLockProvider Connect(RemoteClientOptions options, LeaseOptions? leases = null)
+    public static RaftLockProvider Connect(RaftClientOptions options, LeaseOptions? leases = null)
     {
         var remote = RemoteClient.ConnectToPart(options, LockStateMachine.Part);
         var timers = new LeaseScheduler("RxRaft locks");

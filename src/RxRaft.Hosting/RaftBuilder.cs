@@ -62,15 +62,18 @@ public sealed class RaftBuilder<TState, TCommand, TResult> : RaftBuilder
     /// Creates the command that is proposed when the handler has returned, from the item's key. <c>Apply</c> must pass that key to
     /// <see cref="Outbox{T}.Remove"/>. The command may be applied twice.
     /// </param>
+    /// <param name="options">The limits and retries of this outbox; null for the defaults.</param>
+    /// <exception cref="ArgumentException">An option is wrong; the message names every such option and its value.</exception>
     /// <remarks>
     /// An item that is late raises <see cref="AlarmKind.OutboxStuck"/>. In a cluster that was restored under another name, nothing is
     /// done before <see cref="RaftOperations.StartOutboxAsync"/>. The host does not start if two outboxes have the same name.
     /// </remarks>
     public RaftBuilder<TState, TCommand, TResult> AddOutbox<
         TItem, [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(
-        Func<TState, Outbox<TItem>?> pending, Func<string, TCommand> done) where THandler : class, IOutboxHandler<TItem>
+        Func<TState, Outbox<TItem>?> pending, Func<string, TCommand> done, OutboxOptions? options = null)
+        where THandler : class, IOutboxHandler<TItem>
     {
-        new RaftPartBuilder<TState, TCommand, TResult>(this, PartLevel.Main).AddOutbox<TItem, THandler>(pending, done);
+        new RaftPartBuilder<TState, TCommand, TResult>(this, PartLevel.Main).AddOutbox<TItem, THandler>(pending, done, options);
         return this;
     }
 

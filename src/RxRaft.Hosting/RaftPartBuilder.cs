@@ -18,16 +18,20 @@ public sealed class RaftPartBuilder<TState, TCommand, TResult>
     /// <inheritdoc cref="RaftBuilder{TState, TCommand, TResult}.AddOutbox"/>
     public RaftPartBuilder<TState, TCommand, TResult> AddOutbox<
         TItem, [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(
-        Func<TState, Outbox<TItem>?> pending, Func<string, TCommand> done) where THandler : class, IOutboxHandler<TItem>
+        Func<TState, Outbox<TItem>?> pending, Func<string, TCommand> done, OutboxOptions? options = null)
+        where THandler : class, IOutboxHandler<TItem>
     {
         ArgumentNullException.ThrowIfNull(pending);
         ArgumentNullException.ThrowIfNull(done);
+        options ??= new();
+        if (string.Join("; ", options.FindProblems()) is not "" and var problems) throw new ArgumentException(problems, nameof(options));
+
         var services = builder.Services;
         services.AddSingleton(new HandledOutbox(part, typeof(Outbox<TItem>), state => pending((TState)state!)));
         services.TryAddScoped<THandler>();
-        services.AddSingleton<OutboxFactory>((node, settings, reports, host) => new OutboxRunner<TState, TCommand, TResult, TItem>(
+        services.AddSingleton<OutboxFactory>((node, reports, host) => new OutboxRunner<TState, TCommand, TResult, TItem>(
             (RaftNode<TState, TCommand, TResult>)node.FindPart(part)!, pending, done, host.HandleAsync<TItem, THandler>,
-            settings, reports, host.LogFailure));
+            options, reports, host.LogFailure));
         builder.AddLeaderService<OutboxService>();
         return this;
     }

@@ -42,7 +42,7 @@ public static class RaftServiceCollectionExtensions
     /// In addition to the types that <see cref="AddRaft(IServiceCollection, IConfiguration)"/> provides, services can inject
     /// <see cref="RaftNode{TState, TCommand, TResult}"/> and an observable of it. At any time they can inject
     /// <see cref="IRaftClient{TState, TCommand, TResult}"/>. Its requests wait for the start of the node, at most for
-    /// <see cref="RaftOptions.RequestTimeout"/>; its observations and feeds wait without a limit.
+    /// <see cref="CommonNodeOptions.RequestTimeout"/>; its observations and feeds wait without a limit.
     /// </remarks>
     /// <exception cref="InvalidOperationException">The services already contain a node.</exception>
     public static RaftBuilder<TState, TCommand, TResult> AddRaft<TState, TCommand, TResult>(

@@ -13,7 +13,7 @@ internal sealed record ClusterAccess(string Cluster, TimeSpan RequestTimeout, Ra
     {
         var client = services.GetRequiredService<IRaftClient<OrleansState, OrleansCommand, Answer<bool>>>();
         if (client is RemoteClient<OrleansState, OrleansCommand, Answer<bool>> { Options: var remote })
-            return new(remote.Cluster, remote.RequestTimeout ?? TimeSpan.Zero, Node: null);
+            return new(remote.Cluster, remote.RequestTimeout, Node: null);
 
         var node = services.GetRequiredService<IOptions<RaftOptions>>().Value;
         return new(node.Cluster, node.RequestTimeout, node);

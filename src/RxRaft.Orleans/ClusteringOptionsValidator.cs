@@ -15,8 +15,8 @@ internal sealed class ClusteringOptionsValidator(ClusterAccess access, Version o
     {
         if (orleans is not { Major: 10, Minor: >= 4 })
             yield return $"Orleans {orleans.ToString(3)} is not supported: use 10.4 or a later 10.x for all Microsoft.Orleans packages";
-        if (access.RequestTimeout == TimeSpan.Zero)
-            yield return "RequestTimeout is 0, so one call could stop the heartbeat of a silo for good: set a limit, such as 00:00:10";
+        if (access.RequestTimeout == Timeout.InfiniteTimeSpan)
+            yield return "RequestTimeout has no limit, so one call could stop the heartbeat of a silo for good: set one, such as 00:00:10";
         if (options.StartTimeout <= TimeSpan.Zero || options.StartTimeout > TimeSpan.FromDays(1))
             yield return $"StartTimeout is {options.StartTimeout}: set it above 0 and to at most a day";
         if (options.MaxGrainStateBytes < 1) yield return $"MaxGrainStateBytes is {options.MaxGrainStateBytes}: set it to at least 1";

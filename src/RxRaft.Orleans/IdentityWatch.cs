@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Reactive.Linq;
 using Orleans.Runtime;
 using RxRaft.Hosting;
-using RxRaft.Transport;
 
 namespace RxRaft.Orleans;
 
@@ -13,7 +12,7 @@ internal static class IdentityWatch
 
     /// <summary>An observation gets an answer, with the identity, after each reconnection.</summary>
     /// <param name="check">See <see cref="RemoteClient{TState, TCommand, TResult}.CheckClusterIdentity"/>.</param>
-    public static IDisposable Start(RemoteClient<OrleansState, OrleansCommand, Answer<bool>> client, Action<ulong> check)
+    public static IDisposable Start(RemoteClient<OrleansState, OrleansCommand, Answer<bool>> client, Action<ClusterIdentity> check)
     {
         client.CheckClusterIdentity = check;
         return KeepSubscribed(client.Observe(OrleansQueries.Ping));
@@ -21,26 +20,25 @@ internal static class IdentityWatch
 
     /// <summary>A node never follows a new cluster: it only has no leader. So a remote client asks its peers while that lasts.</summary>
     /// <param name="check">Gets the node's own identity, and then that of a peer with a quorum.</param>
-    public static IDisposable Start(IObservable<RaftNode> started, RaftOptions options, Action<ulong> check) => KeepSubscribed(
+    public static IDisposable Start(IObservable<RaftNode> started, RaftOptions options, Action<ClusterIdentity> check) => KeepSubscribed(
         started.SelectMany(node => Observable.Interval(Period)
-            .Select(_ => node.Status is { Leader.IsNone: true, ClusterIdentity: not 0 } && options.Peers.Count > 1)
+            .Select(_ => node.Status is { Leader.IsNone: true, ClusterIdentity.Value: not 0 } && options.Peers.Count > 1)
             .DistinctUntilChanged()
             .Select(asks => asks ? Observable.FromAsync(token => AskPeersAsync(node, options, check, token)) : Observable.Empty<bool>())
             .Select(question => question.RepeatWhen(ends => ends.Delay(Period)))
             .Switch()));
 
-    private static async Task<bool> AskPeersAsync(RaftNode node, RaftOptions options, Action<ulong> check, CancellationToken token)
+    private static async Task<bool> AskPeersAsync(RaftNode node, RaftOptions options, Action<ClusterIdentity> check, CancellationToken token)
     {
         check(node.Status.ClusterIdentity);
         var others = options.Peers.Where(peer => ulong.Parse(peer.Key, CultureInfo.InvariantCulture) != node.Id.Value);
-        var remote = new RemoteClientOptions
+        var remote = new RaftClientOptions
         {
             Cluster = options.Cluster,
             Addresses = [.. others.Select(peer => peer.Value)],
             AllowPlaintext = options.AllowPlaintext,
-            RequestTimeout = null,
-            Tls = options.Tls is not { } tls ? null
-                : TlsOptions.WatchPemFiles(tls.CertificatePath, tls.PrivateKeyPath, tls.CertificateAuthorityPath),
+            RequestTimeout = Timeout.InfiniteTimeSpan,
+            Tls = options.Tls,
         };
         var client = RemoteClient.ConnectToPart(remote, OrleansPart.Definition);
         await using (client.ConfigureAwait(false))

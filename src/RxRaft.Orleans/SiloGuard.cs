@@ -86,15 +86,15 @@ internal sealed class SiloGuard : IDisposable
     }
 
     /// <summary>A silo that still waits for its first answer has no grains. Its node logs why the new cluster rejects it.</summary>
-    private void CheckIdentityOnceUsed(ulong current)
+    private void CheckIdentityOnceUsed(ClusterIdentity current)
     {
         if (Volatile.Read(ref revision) > 0) CheckIdentity(current);
     }
 
-    private void CheckIdentity(ulong current)
+    private void CheckIdentity(ClusterIdentity current)
     {
-        var first = Interlocked.CompareExchange(ref identity, current, 0);
-        if (first != 0 && first != current) throw StopSilo("was replaced by a new, recovered or restored one");
+        var first = Interlocked.CompareExchange(ref identity, current.Value, 0);
+        if (first != 0 && first != current.Value) throw StopSilo("was replaced by a new, recovered or restored one");
     }
 
     private OrleansException StopSilo(string change)

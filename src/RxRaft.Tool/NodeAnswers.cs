@@ -78,7 +78,8 @@ internal sealed class NodeAnswers(IReadOnlyList<NodeAnswer> all)
         ? [answer.Url.Authority, .. Enumerable.Repeat("-", 6), answer.Failure!.Message]
         :
         [
-            answer.Url.Authority, $"S{node.Id}", status.Cluster, node.ClusterIdentity, status.Leader is { } leader ? $"S{leader}" : "-",
+            answer.Url.Authority, $"S{node.Id}", status.Cluster, $"{node.ClusterIdentity}",
+            status.Leader is { } leader ? $"S{leader}" : "-",
             $"{status.Term}", $"{node.LastTerm}:{node.LastIndex}",
             !HasLog(status) ? "blank" : IsUnconfirmed(status) ? "unconfirmed" : "established",
         ];

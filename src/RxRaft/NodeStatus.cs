@@ -41,8 +41,8 @@ public sealed record NodeStatus
     /// </remarks>
     public Option<int> FailureTolerance { get => failureTolerance.ToOption(); init => failureTolerance = value.ToNullable(); }
 
-    /// <summary>A random number that distinguishes clusters with the same name; 0 until the node has joined a cluster.</summary>
-    public ulong ClusterIdentity { get; init; }
+    /// <summary>Distinguishes clusters with the same name; <c>None</c> until the node has joined a cluster.</summary>
+    public ClusterIdentity ClusterIdentity { get; init; }
 
     /// <summary>The first entry that the log still has. It is above <see cref="LastIndex"/> if the log has no entries.</summary>
     public LogIndex FirstIndex { get; init; }
@@ -79,7 +79,7 @@ public sealed record NodeStatus
         Leader          = state.LeaderId,
         Configuration   = state.Configuration,
         IsVoter         = state.IsVoter,
-        ClusterIdentity = state.Configuration.Metadata.Identity.Value,
+        ClusterIdentity = state.Configuration.Metadata.Identity,
         FirstIndex      = state.Log.Base.Index.Next,
         LastIndex       = state.Log.LastIndex,
         DurableIndex    = state.DurableIndex,

@@ -24,7 +24,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
         var runtime = machines.Runtime;
         StateMachine = stateMachine;
         keyLimit = new(() => runtime.View.Now);
-        var proposing = runtime.Options.CheckDeterminism ? new VerifiedCommands<TState, TCommand, TResult>(stateMachine) : stateMachine;
+        var proposing = runtime.Options.ChecksDeterminism ? new VerifiedCommands<TState, TCommand, TResult>(stateMachine) : stateMachine;
         var channel = CreateChannel(runtime.Clients);
         client = new(channel);
         internalClient = new(CreateChannel(runtime.Clients.Internal));
@@ -99,7 +99,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
     /// <exception cref="ResultLostException">An earlier attempt or request has applied the command, and its result is gone.</exception>
     /// <exception cref="RaftRequestException">
     /// The command was rejected: its feature level is not active, the cluster is short of disk space, or the node has stopped applying or
-    /// was removed. Or <see cref="RaftNodeOptions.RequestTimeout"/> has passed, a retry was rejected, or the cluster has dropped the node's
+    /// was removed. Or <see cref="CommonNodeOptions.RequestTimeout"/> has passed, a retry was rejected, or the cluster has dropped the node's
     /// session. Unless <see cref="RaftException.IsRetrySafe"/> is true, the command may have been applied.
     /// </exception>
     /// <exception cref="ObjectDisposedException">
@@ -158,7 +158,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
 
     /// <summary>
     /// Reads the state linearizably: the state includes all commands that completed before the call, at any node. Waits while there is
-    /// no leader, at most for <see cref="RaftNodeOptions.RequestTimeout"/>.
+    /// no leader, at most for <see cref="CommonNodeOptions.RequestTimeout"/>.
     /// </summary>
     /// <param name="read">
     /// Computes the result from the state. Runs on the thread that applies commands, so it must be quick. The caller gets its exceptions.
@@ -286,9 +286,9 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
     private static IStateMachine<TState, TCommand, TResult> AddChecks(IStateMachine<TState, TCommand, TResult> machine, NodeRuntime runtime)
     {
         var options = runtime.Options;
-        if (options.Simulation.IsSimulated || !(options.CheckDeterminism || machine.AllowsMutableTypes)) return machine;
+        if (options.Simulation.IsSimulated || !(options.ChecksDeterminism || machine.AllowsMutableTypes)) return machine;
 
-        var depth = options.CheckDeterminism ? CheckDepth.SmallStates : CheckDepth.ChangesInPlace;
+        var depth = options.ChecksDeterminism ? CheckDepth.SmallStates : CheckDepth.ChangesInPlace;
         return new SampledStateMachine<TState, TCommand, TResult>(machine, depth, () => runtime.View.Now);
     }
 

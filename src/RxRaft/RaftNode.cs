@@ -277,10 +277,10 @@ public class RaftNode : IAsyncDisposable
 
     /// <summary>Runs work while this node is the leader: again in each term and after each failure, one run at a time.</summary>
     /// <param name="work">
-    /// Gets the term and a token. The term is a fencing token: a store that remembers the highest one it has seen, and rejects lower ones,
-    /// is safe even from work that ignores its cancellation. The token is cancelled before the work starts on another node, as long as
-    /// <see cref="ProtocolOptions.ClockDriftBound"/> holds, and when this node stops. Terms need 64 bits; for terms after a loss of all
-    /// data, see <see cref="ProtocolOptions.MinTerm"/>.
+    /// Gets a fencing token, which is the number of the term, and a cancellation token. A store that remembers the highest fencing token
+    /// it has seen, and rejects lower ones, is safe even from work that ignores its cancellation. The work is cancelled before it starts on
+    /// another node, as long as <see cref="ProtocolOptions.ClockDriftBound"/> holds, and when this node stops. For fencing tokens after a
+    /// loss of all data, see <see cref="ProtocolOptions.MinTerm"/>.
     /// </param>
     /// <param name="cancellationToken">Cancels the current run and prevents further ones.</param>
     /// <returns>
@@ -296,16 +296,16 @@ public class RaftNode : IAsyncDisposable
     /// If connections to this node are refused, another node may be elected and commit entries while the work still runs. The work of
     /// that node then waits for the end of this lease.
     /// </remarks>
-    public Task RunWhileLeaderAsync(Func<Term, CancellationToken, Task> work, CancellationToken cancellationToken = default)
+    public Task RunWhileLeaderAsync(Func<long, CancellationToken, Task> work, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(work);
-        return Runtime.LeaderWork.Run(nameof(RunWhileLeaderAsync), work, cancellationToken);
+        return Runtime.LeaderWork.Run(nameof(RunWhileLeaderAsync), (term, lost) => work(term.ToFencingToken(), lost), cancellationToken);
     }
 
     /// <summary>Subscribes to work while this node holds its <see cref="Lease"/>, and forwards its values. One run at a time.</summary>
     /// <typeparam name="T">The values of the work.</typeparam>
     /// <param name="work">
-    /// Gets the term, which is a fencing token (see <see cref="ProtocolOptions.MinTerm"/>), and returns the work. Called outside the node,
+    /// Gets the fencing token (see <see cref="ProtocolOptions.MinTerm"/>), and returns the work. Called outside the node,
     /// for each lease and after each failure.
     /// </param>
     /// <returns>
@@ -320,10 +320,10 @@ public class RaftNode : IAsyncDisposable
     /// observer is part of the work: the next run and <see cref="DisposeAsync"/> wait until it has returned, and the work is unsubscribed.
     /// An election waits for neither.
     /// </remarks>
-    public IObservable<T> WhileLeader<T>(Func<Term, IObservable<T>> work)
+    public IObservable<T> WhileLeader<T>(Func<long, IObservable<T>> work)
     {
         ArgumentNullException.ThrowIfNull(work);
-        return Runtime.Observers.Guard(Runtime.LeaderWork.Observe(work));
+        return Runtime.Observers.Guard(Runtime.LeaderWork.Observe(term => work(term.ToFencingToken())));
     }
 
     /// <summary>

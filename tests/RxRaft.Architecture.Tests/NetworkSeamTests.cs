@@ -27,7 +27,7 @@ public sealed class NetworkSeamTests
 
     [Fact]
     public void Only_the_defaults_of_the_options_name_the_driver() => Assert.Equal(
-        ["RemoteClientOptions.cs", "TcpTransportOptions.cs"],
+        ["RaftClientOptions.cs", "TcpTransportOptions.cs"],
         AboveTheSeam.Where(file => Find(new(@"\bSocketNetwork\b"), file).Any()).Select(file => file.Path.Split('/')[^1]).Order());
 
     [Theory]

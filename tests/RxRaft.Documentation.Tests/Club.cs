@@ -37,7 +37,7 @@ public sealed class Club : JsonStateMachine<Members, ClubCommand, int>
 
 public sealed class MailSender(MailServer server) : IOutboxHandler<Mail>
 {
-    public Task HandleAsync(OutboxItem<Mail> item, Term term, CancellationToken cancellationToken) =>
+    public Task HandleAsync(OutboxItem<Mail> item, long fencingToken, CancellationToken cancellationToken) =>
         server.SendAsync(item.Value, idempotencyKey: item.Key, cancellationToken);
 }
 // end

@@ -167,10 +167,10 @@ public sealed class HostingExamples
     // example
     public sealed class Cleaner(Store store) : ILeaderService
     {
-        public async Task ExecuteAsync(Leadership leadership, CancellationToken leadershipLost)
+        public async Task ExecuteAsync(long fencingToken, CancellationToken leadershipLost)
         {
             while (!leadershipLost.IsCancellationRequested)
-                await store.CleanAsync(fencingToken: leadership.Term.Value, leadershipLost);
+                await store.CleanAsync(fencingToken, leadershipLost);
         }
     }
     // end
@@ -191,9 +191,9 @@ public sealed class HostingExamples
 
     public sealed class Store
     {
-        public TaskCompletionSource<ulong> FirstToken { get; } = new();
+        public TaskCompletionSource<long> FirstToken { get; } = new();
 
-        public async Task CleanAsync(ulong fencingToken, CancellationToken cancellationToken)
+        public async Task CleanAsync(long fencingToken, CancellationToken cancellationToken)
         {
             FirstToken.TrySetResult(fencingToken);
             var cancelled = new TaskCompletionSource();
@@ -205,7 +205,7 @@ public sealed class HostingExamples
     private sealed class Payday(RaftNode<ImmutableDictionary<string, long>, Deposit, long> node,
         TaskCompletionSource<long> balance) : ILeaderService
     {
-        public async Task ExecuteAsync(Leadership leadership, CancellationToken leadershipLost) =>
+        public async Task ExecuteAsync(long fencingToken, CancellationToken leadershipLost) =>
             balance.TrySetResult(await node.ProposeAsync(new Deposit("ada", 100), leadershipLost));
     }
 }

@@ -21,10 +21,10 @@ public sealed class LeaderElectionExample
             Storage = new InMemoryStorage(),
         })).ToList();
 
-        await Task.WhenAll(nodes.Select(node => node.RunWhileLeaderAsync(async (term, leadershipLost) =>
+        await Task.WhenAll(nodes.Select(node => node.RunWhileLeaderAsync(async (fencingToken, leadershipLost) =>
         {
             while (!leadershipLost.IsCancellationRequested)             // on one node at a time
-                await store.WriteAsync("work of the leader", fencingToken: term.Value, leadershipLost);
+                await store.WriteAsync("work of the leader", fencingToken, leadershipLost);
         }, stop)));
         // end
 
@@ -35,9 +35,9 @@ public sealed class LeaderElectionExample
     /// <summary>Rejects tokens below the highest one that it has seen.</summary>
     private sealed class FencedStore(CancellationTokenSource stopping)
     {
-        public ulong HighestToken { get; private set; }
+        public long HighestToken { get; private set; }
 
-        public async Task WriteAsync(string text, ulong fencingToken, CancellationToken cancellationToken)
+        public async Task WriteAsync(string text, long fencingToken, CancellationToken cancellationToken)
         {
             Assert.NotEmpty(text);
             Assert.True(fencingToken >= HighestToken);

@@ -22,8 +22,8 @@ public sealed class LeaderObservableExample
         })).ToList();
 
         foreach (var node in nodes)                     // ticks on one node at a time
-            node.WhileLeader(term => Observable.Interval(TimeSpan.FromSeconds(1)).Select(_ => term))
-                .Subscribe(term => store.Sweep(fencingToken: term.Value), error => Console.WriteLine(error));
+            node.WhileLeader(token => Observable.Interval(TimeSpan.FromSeconds(1)).Select(_ => token))
+                .Subscribe(token => store.Sweep(fencingToken: token), error => Console.WriteLine(error));
         // end
 
         Assert.True(await store.FirstToken.Task.WaitAsync(TimeSpan.FromSeconds(60)) >= 1);
@@ -32,8 +32,8 @@ public sealed class LeaderObservableExample
 
     private sealed class Store
     {
-        public TaskCompletionSource<ulong> FirstToken { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public TaskCompletionSource<long> FirstToken { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public void Sweep(ulong fencingToken) => FirstToken.TrySetResult(fencingToken);
+        public void Sweep(long fencingToken) => FirstToken.TrySetResult(fencingToken);
     }
 }

@@ -15,8 +15,8 @@ public sealed class ObservableExamples
 
         // example
         using var sweeping = node
-            .WhileLeader(term => Observable.Interval(TimeSpan.FromSeconds(1), scheduler).Select(_ => term))
-            .Subscribe(term => store.Sweep(fencingToken: term.Value), error => Console.WriteLine($"No more sweeps: {error}"));
+            .WhileLeader(token => Observable.Interval(TimeSpan.FromSeconds(1), scheduler).Select(_ => token))
+            .Subscribe(token => store.Sweep(fencingToken: token), error => Console.WriteLine($"No more sweeps: {error}"));
         // end
 
         scheduler.AdvanceBy(TimeSpan.FromSeconds(3.5).Ticks);
@@ -53,8 +53,8 @@ public sealed class ObservableExamples
 
     private sealed class Store
     {
-        public List<ulong> Tokens { get; } = [];
+        public List<long> Tokens { get; } = [];
 
-        public void Sweep(ulong fencingToken) => Tokens.Add(fencingToken);
+        public void Sweep(long fencingToken) => Tokens.Add(fencingToken);
     }
 }

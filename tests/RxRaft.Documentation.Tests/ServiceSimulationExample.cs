@@ -34,7 +34,7 @@ public sealed class ServiceSimulationExample
     private sealed class Payday(RaftNode<ImmutableDictionary<string, long>, Deposit, long> node, TimeProvider time, List<long> receipts)
         : ILeaderService
     {
-        public async Task ExecuteAsync(Leadership leadership, CancellationToken leadershipLost)
+        public async Task ExecuteAsync(long fencingToken, CancellationToken leadershipLost)
         {
             using var timer = new PeriodicTimer(TimeSpan.FromSeconds(10), time);
             while (await timer.WaitForNextTickAsync(leadershipLost))

@@ -84,7 +84,7 @@ public sealed class SwarmExamples
 
     private sealed class NightlyReport(TimeProvider time, List<DateTimeOffset> reports) : ILeaderService
     {
-        public async Task ExecuteAsync(RxRaft.Leadership leadership, CancellationToken leadershipLost)
+        public async Task ExecuteAsync(long fencingToken, CancellationToken leadershipLost)
         {
             while (true)
             {

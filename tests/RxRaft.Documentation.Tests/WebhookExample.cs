@@ -11,7 +11,7 @@ namespace Examples;
 // example
 public sealed class WebhookSender(IHttpClientFactory clients) : IOutboxHandler<Mail>
 {
-    public async Task HandleAsync(OutboxItem<Mail> item, Term term, CancellationToken cancellationToken)
+    public async Task HandleAsync(OutboxItem<Mail> item, long fencingToken, CancellationToken cancellationToken)
     {
         using var http = clients.CreateClient("webhooks");
         http.DefaultRequestHeaders.Add("Idempotency-Key", item.Key);

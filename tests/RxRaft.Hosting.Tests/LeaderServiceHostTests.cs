@@ -157,10 +157,11 @@ public sealed class LeaderServiceHostTests
         }
     }
 
-    private sealed class RunsUntilCancelled(ServiceRuns runs) : ILeaderService
+    private sealed class RunsUntilCancelled(ServiceRuns runs, RaftNode node) : ILeaderService
     {
-        public async Task ExecuteAsync(Leadership leadership, CancellationToken leadershipLost)
+        public async Task ExecuteAsync(long fencingToken, CancellationToken leadershipLost)
         {
+            var leadership = new Leadership(node.Id, Term.FromFencingToken(fencingToken));
             runs.RecordStart(this, leadership);
             var cancelled = new TaskCompletionSource();
             await using var _ = leadershipLost.Register(cancelled.SetResult);
@@ -170,19 +171,21 @@ public sealed class LeaderServiceHostTests
         }
     }
 
-    private sealed class FailsOnce(ServiceRuns runs) : ILeaderService
+    private sealed class FailsOnce(ServiceRuns runs, RaftNode node) : ILeaderService
     {
-        public Task ExecuteAsync(Leadership leadership, CancellationToken leadershipLost)
+        public Task ExecuteAsync(long fencingToken, CancellationToken leadershipLost)
         {
+            var leadership = new Leadership(node.Id, Term.FromFencingToken(fencingToken));
             runs.RecordStart(this, leadership);
             return runs.InstanceCount == 1 ? throw new InvalidOperationException("once") : Task.CompletedTask;
         }
     }
 
-    private sealed class FailsToDisposeOnce(ServiceRuns runs) : ILeaderService, IDisposable
+    private sealed class FailsToDisposeOnce(ServiceRuns runs, RaftNode node) : ILeaderService, IDisposable
     {
-        public Task ExecuteAsync(Leadership leadership, CancellationToken leadershipLost)
+        public Task ExecuteAsync(long fencingToken, CancellationToken leadershipLost)
         {
+            var leadership = new Leadership(node.Id, Term.FromFencingToken(fencingToken));
             runs.RecordStart(this, leadership);
             return Task.CompletedTask;
         }
@@ -193,10 +196,11 @@ public sealed class LeaderServiceHostTests
         }
     }
 
-    private sealed class NeverReturns(ServiceRuns runs) : ILeaderService
+    private sealed class NeverReturns(ServiceRuns runs, RaftNode node) : ILeaderService
     {
-        public Task ExecuteAsync(Leadership leadership, CancellationToken leadershipLost)
+        public Task ExecuteAsync(long fencingToken, CancellationToken leadershipLost)
         {
+            var leadership = new Leadership(node.Id, Term.FromFencingToken(fencingToken));
             runs.RecordStart(this, leadership);
             return new TaskCompletionSource().Task;
         }

@@ -139,7 +139,7 @@ public sealed class NodeDisposalTests
 
     private sealed class DisposesNode(RaftNode node) : ILeaderService
     {
-        public async Task ExecuteAsync(Leadership leadership, CancellationToken leadershipLost) => await node.DisposeAsync();
+        public async Task ExecuteAsync(long fencingToken, CancellationToken leadershipLost) => await node.DisposeAsync();
     }
 
     private sealed class DisposingStateMachine : JsonStateMachine<int, int, int>

@@ -131,7 +131,7 @@ public sealed class RaftHostTests : IDisposable
         var leased = await lease.WaitAsync(TestHosts.MaxWait);
         var current = hosts.GetNode().Status.Term;
         Assert.Equal(current, leased);
-        Assert.Equal((new NodeId(1), current), await work.WaitAsync(TestHosts.MaxWait));
+        Assert.Equal((new NodeId(1), current.ToFencingToken()), await work.WaitAsync(TestHosts.MaxWait));
     }
 
     [Fact]

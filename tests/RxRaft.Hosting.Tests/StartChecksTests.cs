@@ -76,6 +76,6 @@ public sealed class StartChecksTests
 
     private sealed class Sender : IOutboxHandler<string>
     {
-        public Task HandleAsync(OutboxItem<string> item, Term term, CancellationToken cancellationToken) => Task.CompletedTask;
+        public Task HandleAsync(OutboxItem<string> item, long fencingToken, CancellationToken cancellationToken) => Task.CompletedTask;
     }
 }

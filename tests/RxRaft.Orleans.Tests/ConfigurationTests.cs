@@ -15,7 +15,7 @@ public sealed class ConfigurationTests : IAsyncLifetime
     public Task DisposeAsync() => cluster.DisposeAsync();
 
     [Theory]
-    [InlineData("RequestTimeout is 0", "RequestTimeout=0")]
+    [InlineData("RequestTimeout has no limit", "RequestTimeout=-00:00:00.001")]
     [InlineData("StartTimeout is 00:00:00", "StartTimeout=0")]
     [InlineData("StartTimeout is 60.00:00:00", "StartTimeout=60")]
     [InlineData("MaxGrainStateBytes is 600000: set it from 1 to 524288", "MaxGrainStateBytes=600000")]
@@ -29,9 +29,9 @@ public sealed class ConfigurationTests : IAsyncLifetime
     [Fact]
     public async Task Remote_client_without_a_request_timeout_is_refused()
     {
-        var failure = await Assert.ThrowsAsync<OptionsValidationException>(() => cluster.StartSiloAsync("silo", ["RequestTimeout=0"]));
+        var failure = await Assert.ThrowsAsync<OptionsValidationException>(() => cluster.StartSiloAsync("silo", ["RequestTimeout=-00:00:00.001"]));
 
-        Assert.StartsWith("RxRaft for Orleans: RequestTimeout is 0", failure.Message, StringComparison.Ordinal);
+        Assert.StartsWith("RxRaft for Orleans: RequestTimeout has no limit", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]

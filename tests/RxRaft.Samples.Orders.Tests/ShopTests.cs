@@ -22,7 +22,7 @@ public sealed class ShopTests : IDisposable
     public ShopTests()
     {
         var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithServices((_, services) =>
-            services.AddSingleton(mailServer).AddShop<MailServer>(new ConfigurationBuilder().Build().GetSection("Raft")));
+            services.AddSingleton(mailServer).AddShop<MailServer>(new ConfigurationBuilder().Build()));
         cluster = new SimulatedCluster(options, new TestScheduler()).Start();
         cluster.RunFor(5 * Second);
     }
@@ -138,7 +138,7 @@ public sealed class ShopTests : IDisposable
         /// <summary>By key, in the order of their first arrival.</summary>
         public OrderedDictionary<string, Mail> Mails { get; } = [];
 
-        public Task HandleAsync(OutboxItem<Mail> item, Term term, CancellationToken cancellationToken)
+        public Task HandleAsync(OutboxItem<Mail> item, long fencingToken, CancellationToken cancellationToken)
         {
             if (IsDown) throw new IOException("The mail server is down");
             if (item.Value.To == "a@dead.example") return new TaskCompletionSource().Task;

@@ -40,7 +40,7 @@ public sealed class NodeStatusTests
         Assert.Equal(expected, leader.Status);
         var caughtUp = new Dictionary<NodeId, LogIndex>(expected.MatchIndexes) { [isolated.Id] = last };
         Assert.NotEqual(expected with { MatchIndexes = caughtUp }, leader.Status);
-        Assert.NotEqual(0UL, expected.ClusterIdentity);
+        Assert.NotEqual(ClusterIdentity.None, expected.ClusterIdentity);
     }
 
     [Fact]

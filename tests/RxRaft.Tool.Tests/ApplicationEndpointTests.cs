@@ -219,7 +219,7 @@ public sealed class ApplicationEndpointTests : IAsyncLifetime
         }
     }
 
-    private static FeedPosition At(int index) => new(1, new Term(1), new LogIndex((ulong)index));
+    private static FeedPosition At(int index) => new(new(1), new Term(1), new LogIndex((ulong)index));
 
     private void Write(params Item[] items) => Assert.All(items, item => feed.Writer.TryWrite(item));
 

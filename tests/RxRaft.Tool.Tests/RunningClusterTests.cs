@@ -55,7 +55,7 @@ public sealed class RunningClusterTests : IAsyncLifetime
     public async Task Status_and_dashboard_show_the_clients_of_the_other_members_once()
     {
         foreach (var id in new ulong[] { 2, 3 }) Serve(new Flags(), id);
-        var options = new RemoteClientOptions { Cluster = "flags", Addresses = [replicas.GetRaftAddress(2)] };
+        var options = new RaftClientOptions { Cluster = "flags", Addresses = [replicas.GetRaftAddress(2)] };
         await using var first = RemoteClient.Connect(options, new Flags());
         await using var second = RemoteClient.Connect(options, new Flags());
         await Replicas.WaitUntil(

@@ -55,7 +55,7 @@ public sealed class SeveralAddressesTests(SingleReplica fixture) : IClassFixture
     [Fact]
     public async Task Blank_node_that_reports_the_members_of_its_peers_is_no_further_cluster()
     {
-        statuses[0] = statuses[0] with { Node = statuses[0].Node with { ClusterIdentity = "none", LastTerm = 0, LastIndex = 0 } };
+        statuses[0] = statuses[0] with { Node = statuses[0].Node with { ClusterIdentity = default, LastTerm = 0, LastIndex = 0 } };
 
         (await Run("backup", file, "--stale")).Succeeds();
     }
@@ -98,7 +98,7 @@ public sealed class SeveralAddressesTests(SingleReplica fixture) : IClassFixture
     [Fact]
     public async Task Established_cluster_is_shown_before_a_restored_one_and_nothing_is_saved_or_changed()
     {
-        var restored = statuses[0].Node with { ClusterIdentity = "other", Alarms = [$"{AlarmKind.RestoreUnconfirmed}"] };
+        var restored = statuses[0].Node with { ClusterIdentity = new(7), Alarms = [$"{AlarmKind.RestoreUnconfirmed}"] };
         statuses[0] = statuses[0] with { Term = ulong.MaxValue, Node = restored };
 
         var status = await Run("status");

@@ -30,7 +30,7 @@ public sealed class StatusTextTests
         Id = id,
         Role = "follower",
         CanVote = true,
-        ClusterIdentity = "",
+        ClusterIdentity = new(1),
         DiskId = "",
         LastTerm = 1,
         LastIndex = 1,

@@ -98,7 +98,7 @@ internal static class WithHost
 
     private sealed class Idle : ILeaderService
     {
-        public Task ExecuteAsync(Leadership leadership, CancellationToken leadershipLost) =>
+        public Task ExecuteAsync(long fencingToken, CancellationToken leadershipLost) =>
             new TaskCompletionSource().Task.WaitAsync(leadershipLost);
     }
 }

@@ -32,9 +32,9 @@ internal sealed record StartFailure(string Text, int ExitCode)
             if (!File.Exists(file)) throw new ArgumentException($"{option}: there is no file '{file}'");
         try
         {
-            var options = TlsOptions.WatchPemFiles(files.Certificate, files.Key, files.Authority);
+            var options = TlsOptions.FromPemFiles(files.Certificate, files.Key, files.Authority);
             return options.CertificateAuthorities.Count > 0
-                ? options
+                ? new() { CertificatePath = files.Certificate, PrivateKeyPath = files.Key, CertificateAuthorityPath = files.Authority }
                 : throw new ArgumentException($"--tls-ca: '{files.Authority}' contains no certificate");
         }
         catch (Exception exception) when (exception is CryptographicException or IOException or UnauthorizedAccessException

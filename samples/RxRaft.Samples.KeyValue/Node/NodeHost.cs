@@ -52,7 +52,7 @@ internal static class NodeHost
         foreach (var (node, address) in options.RaftAddresses) raft.Peers.Add($"{node.Value}", Address.Format(address));
 
         raft.Protocol       = options.Settings;
-        raft.RequestTimeout = TimeSpan.Zero;        // StoreRequests has a timeout that also covers the wait for a leader
+        raft.RequestTimeout = Timeout.InfiniteTimeSpan;    // StoreRequests has a timeout that also covers the wait for a leader
 
         // Nodes with a parent all stop together, so that no node is left to take over.
         raft.TransferLeadershipOnShutdown = !options.StopsWithParent;

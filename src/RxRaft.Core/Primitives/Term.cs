@@ -12,6 +12,12 @@ public readonly record struct Term(ulong Value) : IComparable<Term>
     /// <exception cref="OverflowException">This is the highest term, 2^64 - 1.</exception>
     public Term Next => new(checked(Value + 1));
 
+    /// <summary>Returns the fencing token that leader work and the handlers of outboxes get in this term: the same number.</summary>
+    /// <exception cref="OverflowException">The term is 2^63 or more. <see cref="ProtocolOptions.MinTerm"/> stays far below.</exception>
+    public long ToFencingToken() => checked((long)Value);
+
+    internal static Term FromFencingToken(long token) => new(checked((ulong)token));
+
     /// <inheritdoc/>
     public int CompareTo(Term other) => Value.CompareTo(other.Value);
 

@@ -129,27 +129,6 @@ public enum ClusterPauses
 [Experimental("RXRAFT001")]
 public sealed record AddressChange(string Previous, string Announced);
 
-/// <summary>The random number that a cluster draws when it is bootstrapped. It never changes.</summary>
-/// <param name="Value">0 if there is none yet. A restore under the same name, and a recovery, keep its upper 32 bits.</param>
-[Experimental("RXRAFT001")]
-public readonly record struct ClusterIdentity(ulong Value)
-{
-    /// <summary>The identity of blank storage.</summary>
-    public static readonly ClusterIdentity None;
-
-    /// <summary>Returns 16 hexadecimal digits, or <c>none</c>.</summary>
-    public override string ToString() => this == None ? "none" : TextFormat.Invariant($"{Value:x16}");
-
-    /// <summary>Creates an identity other than <see cref="None"/>.</summary>
-    internal static ClusterIdentity FromRandom(ulong random) => new(Math.Max(1, random));
-
-    /// <summary>Creates the identity of a cluster that takes the place of this one, with its data.</summary>
-    internal ClusterIdentity CreateSuccessor(ulong random) => FromRandom(Value ^ Math.Max(1, random & uint.MaxValue));
-
-    /// <summary>Whether both clusters go back to one bootstrap or one copy for tests, through any number of restores.</summary>
-    internal bool HasSameOrigin(ClusterIdentity other) => Value >> 32 == other.Value >> 32;
-}
-
 /// <summary>The random number that identifies the storage of a node. Storage that was wiped gets a new one.</summary>
 /// <param name="Value">Any number.</param>
 [Experimental("RXRAFT001")]

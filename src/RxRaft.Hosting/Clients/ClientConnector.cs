@@ -9,7 +9,7 @@ internal static class ClientConnector
     /// <param name="services">Those of the application.</param>
     /// <param name="options">Already validated.</param>
     /// <param name="version">Describes this process as a client.</param>
-    public static RequestSender Connect(IServiceProvider services, RemoteClientOptions options, ClientVersion version)
+    public static RequestSender Connect(IServiceProvider services, RaftClientOptions options, ClientVersion version)
     {
         var logger = services.GetRequiredService<ILoggerFactory>().CreateExceptionSafeLogger(LogMessages.HostingCategory);
         var hosted = options with
@@ -21,9 +21,9 @@ internal static class ClientConnector
         };
         return new(hosted, version);
 
-        void LogChange(ConnectionChange change)
+        void LogChange(ConnectionStatus change)
         {
-            if (change.Problem is { } problem) logger.ClientDisconnected(options.Cluster, change.Address, problem);
+            if (change.Problem.Case is string problem) logger.ClientDisconnected(options.Cluster, change.Address, problem);
             else logger.ClientConnected(options.Cluster, change.Address);
         }
     }

@@ -19,8 +19,6 @@ internal sealed class HostedNodeClient<TState, TCommand, TResult>(
 
     private IRaftClient<TState, TCommand, TResult>? StartedNode => host.Running is { } running ? GetClient(running.Node) : null;
 
-    private TimeSpan RequestTimeout => options.RequestTimeout == TimeSpan.Zero ? Timeout.InfiniteTimeSpan : options.RequestTimeout;
-
     public Task<TResult> ProposeAsync(TCommand command, CancellationToken cancellationToken = default) =>
         Run(node => node.ProposeAsync(command, cancellationToken), cancellationToken);
 
@@ -142,7 +140,7 @@ internal sealed class HostedNodeClient<TState, TCommand, TResult>(
     {
         try
         {
-            await WaitForStartOrDisposalAsync(RequestTimeout, cancellationToken).ContinueInline();
+            await WaitForStartOrDisposalAsync(options.RequestTimeout, cancellationToken).ContinueInline();
         }
         catch (TimeoutException)
         {

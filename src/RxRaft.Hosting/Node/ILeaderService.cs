@@ -10,10 +10,9 @@ namespace RxRaft.Hosting;
 public interface ILeaderService
 {
     /// <summary>Runs while this node is the leader.</summary>
-    /// <param name="leadership">
-    /// This node and its term. The term is a fencing token: if an external store rejects tokens lower than the highest one it has
-    /// seen, a former leader cannot do harm even if the service ignores its cancellation. Terms need 64 bits; for terms after a loss of
-    /// all data, see <see cref="ProtocolOptions.MinTerm"/>.
+    /// <param name="fencingToken">
+    /// The number of the term. If an external store rejects tokens lower than the highest one it has seen, a former leader cannot do harm
+    /// even if the service ignores its cancellation. For tokens after a loss of all data, see <see cref="ProtocolOptions.MinTerm"/>.
     /// </param>
     /// <param name="leadershipLost">
     /// Cancelled before the service starts on another node, provided that clocks drift at most by
@@ -28,5 +27,5 @@ public interface ILeaderService
     /// Each run has a new instance in its own scope. Runs of the same service never overlap on one node. The run on the next
     /// leader may start before a run that ignores its cancellation has returned.
     /// </remarks>
-    Task ExecuteAsync(Leadership leadership, CancellationToken leadershipLost);
+    Task ExecuteAsync(long fencingToken, CancellationToken leadershipLost);
 }

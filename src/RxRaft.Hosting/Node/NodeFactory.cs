@@ -55,7 +55,7 @@ internal sealed class NodeFactory(
                 Transport                     = resources.Transport,
                 Storage                       = storage,
                 Protocol                      = resolved.Protocol,
-                RequestTimeout                = resolved.RequestTimeout,
+                RequestTimeout                = options.RequestTimeout,
                 Journal                       = resources.Journal,
                 CheckDeterminism             = options.CheckDeterminism ?? hostEnvironment?.IsDevelopment() ?? false,
                 Host                          = hooks,

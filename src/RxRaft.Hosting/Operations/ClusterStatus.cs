@@ -89,8 +89,8 @@ public sealed record NodeReport
     /// <summary>Whether it leads because an operator has chosen it, so that higher priorities have no effect.</summary>
     public bool IsChosenLeader { get; init; }
 
-    /// <summary>Distinguishes clusters with the same name: 16 hexadecimal digits, or <c>none</c>.</summary>
-    public required string ClusterIdentity { get; init; }
+    /// <summary>Distinguishes clusters with the same name. In JSON, 16 hexadecimal digits, or <c>none</c>.</summary>
+    public required ClusterIdentity ClusterIdentity { get; init; }
 
     /// <summary>The id of the data directory: 16 hexadecimal digits. A wiped directory gets a new one.</summary>
     public required string DiskId { get; init; }

@@ -114,7 +114,7 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
     private static bool AreOfDifferentClusters(NodeReport own, NodeReport other) =>
         own.ClusterIdentity != other.ClusterIdentity && HasJoined(own) && HasJoined(other);
 
-    private static bool HasJoined(NodeReport node) => node.LastIndex > 0 && node.ClusterIdentity != $"{ClusterIdentity.None}";
+    private static bool HasJoined(NodeReport node) => node.LastIndex > 0 && node.ClusterIdentity != ClusterIdentity.None;
 
     private MemberStatus DescribeMember(NodeState state, NodeId member)
     {
@@ -133,7 +133,7 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
         CanVote = state.IsVoter,
         LeaderPriority = state.Options.LeaderPriority,
         IsChosenLeader = state.Role is Role.Leader && state.Preference.IsChosen,
-        ClusterIdentity = $"{state.Identity.Info.Cluster}",
+        ClusterIdentity = state.Identity.Info.Cluster,
         DiskId = $"{state.Identity.Info.Disk}",
         LastTerm = state.LastLog.Term.Value,
         LastIndex = state.LastLog.Index.Value,

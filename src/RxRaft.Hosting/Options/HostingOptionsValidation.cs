@@ -11,23 +11,14 @@ internal static class HostingOptionsValidation
             (options.Health.MaxUnappliedEntries < 0, TextFormat.Invariant(
                 $"{nameof(options.Health)}:{nameof(options.Health.MaxUnappliedEntries)} is {options.Health.MaxUnappliedEntries}: ")
                 + "it must be at least 0"),
-            (options.RequestTimeout < TimeSpan.Zero || options.RequestTimeout > TimeSpan.FromDays(1),
-                $"{nameof(options.RequestTimeout)} is {options.RequestTimeout}: it must be between 0 (no limit) and one day"),
-            (options.OutboxConcurrency < 1,
-                TextFormat.Invariant($"{nameof(options.OutboxConcurrency)} is {options.OutboxConcurrency}: it must be at least 1")),
-            (options.OutboxReceiverConcurrency < 1, TextFormat.Invariant(
-                $"{nameof(options.OutboxReceiverConcurrency)} is {options.OutboxReceiverConcurrency}: it must be at least 1")),
             (options.DataDirectory is { Length: 0 },
                 $"{nameof(options.DataDirectory)} is '': name a directory"))
         .Filter(check => check.IsInvalid).Map(check => check.Problem)
         .Concat(Seq((nameof(options.LeadershipTransferTimeout), options.LeadershipTransferTimeout),
-            (nameof(options.OutboxAlarmAge), options.OutboxAlarmAge),
-            (nameof(options.OutboxTimeout), options.OutboxTimeout),
-            (nameof(options.OutboxRetryDelay), options.OutboxRetryDelay),
-            (nameof(options.OutboxMaxRetryDelay), options.OutboxMaxRetryDelay),
             ($"{nameof(options.Health)}:{nameof(options.Health.ReadTimeout)}", options.Health.ReadTimeout),
             ($"{nameof(options.Health)}:{nameof(options.Health.MaxWriteTime)}", options.Health.MaxWriteTime))
             .Choose(FindDurationProblem))
+        .Concat(RequestTimeouts.FindProblem(options.RequestTimeout))
         .Concat(options.BindingProblems)
         .Concat(options.Storage.Problems.Map(problem => $"{nameof(options.Storage)}:{problem}"))
         .Concat(Optional(options.Journal).ToSeq().Bind(journal => FindJournalProblems(options, journal))).Strict();

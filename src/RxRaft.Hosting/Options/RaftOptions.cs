@@ -10,7 +10,7 @@ namespace RxRaft.Hosting;
 /// In the host's environment Development, the required options may all be missing, unless <see cref="Join"/> or <see cref="Tls"/> is set.
 /// The node is then a cluster of its own, at a free loopback port.
 /// </remarks>
-public sealed class RaftOptions
+public sealed record RaftOptions : CommonNodeOptions
 {
     /// <summary>Name of the cluster, the same on every node; see <see cref="ClusterName"/>. Required.</summary>
     public string Cluster { get; set; } = "";
@@ -62,36 +62,13 @@ public sealed class RaftOptions
     public FileStorageOptions Storage { get; set; } = new();
 
     /// <summary>Certificates for mutual TLS between the nodes. By default plain text.</summary>
-    public RaftTlsOptions? Tls { get; set; }
+    public TlsOptions? Tls { get; set; }
 
     /// <inheritdoc cref="TcpTransportOptions.AllowPlaintext"/>
     public bool AllowPlaintext { get; set; }
 
     /// <summary>Limits and timeouts of the connections between the nodes.</summary>
     public TcpConnectionOptions Transport { get; set; } = new();
-
-    /// <summary>The timeouts and limits of the algorithm; by default those of <see cref="ProtocolOptions.Default"/>.</summary>
-    /// <remarks>
-    /// The methods of RxRaft that take a configuration section read these settings from the section itself, as <c>MinElectionTimeout</c>
-    /// or <c>Limits:MaxCommandBytes</c>. There, <c>MinElectionTimeout</c> alone works like
-    /// <see cref="ProtocolOptions.WithElectionTimeout"/>. If you bind a section yourself, their names begin with <c>Protocol:</c>.
-    /// </remarks>
-    public ProtocolOptions Protocol
-    {
-        get;
-        set => field = StrictOptionsBinder.CopyForBinding(value ?? throw new ArgumentNullException(nameof(value)));
-    } = StrictOptionsBinder.CopyForBinding(ProtocolOptions.Default);
-
-    /// <summary>
-    /// Time after which a proposal or read ends with an unknown outcome that names the cause. By default 10 s. 0 turns it off.
-    /// </summary>
-    public TimeSpan RequestTimeout { get; set; } = RequestTimeouts.Default;
-
-    /// <summary>
-    /// Whether the node checks that its state machine is deterministic, by applying commands several times. By default
-    /// null, which means only in the host's environment Development.
-    /// </summary>
-    public bool? CheckDeterminism { get; set; }
 
     /// <summary>
     /// Whether a leader transfers leadership before it stops with its host. By default on. Turn it off if all nodes stop at the same
@@ -105,27 +82,6 @@ public sealed class RaftOptions
     /// The shutdown timeout of the host, 30 s by default, limits all three.
     /// </summary>
     public TimeSpan LeadershipTransferTimeout { get; set; } = TimeSpan.FromSeconds(5);
-
-    /// <summary>
-    /// The most items of each outbox that are done at the same time; at least 1. One receiver gets at most about half. By default 256.
-    /// </summary>
-    public int OutboxConcurrency { get; set; } = OutboxSettings.Default.Concurrency;
-
-    /// <summary>The most items of an outbox that are done at the same time for one receiver; at least 1. By default 16.</summary>
-    /// <remarks>Items without a receiver get this many first attempts and this many retries, not counting those older than 1 s.</remarks>
-    public int OutboxReceiverConcurrency { get; set; } = OutboxSettings.Default.ReceiverConcurrency;
-
-    /// <summary>The age at which an outbox item raises <see cref="AlarmKind.OutboxStuck"/>. It is not dropped. By default 1 min.</summary>
-    public TimeSpan OutboxAlarmAge { get; set; } = OutboxSettings.Default.AlarmAge;
-
-    /// <summary>Time after which the handler of an outbox item is cancelled, which counts as a failure. By default 1 min.</summary>
-    public TimeSpan OutboxTimeout { get; set; } = OutboxSettings.Default.Timeout;
-
-    /// <summary>The pause after the first failure of an outbox item. It doubles with each further one. By default 1 s.</summary>
-    public TimeSpan OutboxRetryDelay { get; set; } = OutboxSettings.Default.RetryDelay;
-
-    /// <summary>The longest pause between two attempts of an outbox item. By default 1 min.</summary>
-    public TimeSpan OutboxMaxRetryDelay { get; set; } = OutboxSettings.Default.MaxRetryDelay;
 
     /// <summary>
     /// Whether the host stops if the node halts, so that both can be restarted. By default on. It also sets

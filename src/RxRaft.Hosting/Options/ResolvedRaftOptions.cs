@@ -1,15 +1,12 @@
-using System.IO;
 using System.Linq;
 using System.Net;
-using System.Security.Cryptography;
 
 namespace RxRaft.Hosting;
 
 /// <summary>Validated options, converted to the types of the node and its transport.</summary>
 /// <param name="InitialConfiguration">The listed members; none for a node that waits until an operator adds it.</param>
 internal sealed record ResolvedRaftOptions(
-    TcpTransportOptions Transport, Option<ClusterConfiguration> InitialConfiguration, ProtocolOptions Protocol,
-    TimeSpan? RequestTimeout)
+    TcpTransportOptions Transport, Option<ClusterConfiguration> InitialConfiguration, ProtocolOptions Protocol)
 {
     public NodeId NodeId => Transport.NodeId;
 
@@ -35,8 +32,7 @@ internal sealed record ResolvedRaftOptions(
                     AllowPlaintext = options.AllowPlaintext,
                 },
                 options.Join ? None : Some(ClusterConfiguration.OfNodes(toSeq(peers.Keys))),
-                settings,
-                options.RequestTimeout == TimeSpan.Zero ? null : options.RequestTimeout));
+                settings));
         var problems = resolved.Match(valid => valid.Problems, failures => failures + settings.FindProblems())
             + HostingOptionsValidation.FindProblems(options);
         return problems.IsEmpty ? resolved : Fail<string, ResolvedRaftOptions>(problems.Strict());
@@ -73,27 +69,6 @@ internal sealed record ResolvedRaftOptions(
                 : Success<string, Map<Ascending<NodeId>, NodeId, EndPoint>>(next.Addresses.Add(next.Id, next.Address))));
     }
 
-    public static Validation<string, Option<TlsOptions>> LoadTls(RaftTlsOptions? tls)
-    {
-        if (tls is null) return Success<string, Option<TlsOptions>>(None);
-
-        var files = Seq(
-            (Name: nameof(tls.CertificatePath), Path: tls.CertificatePath),
-            (Name: nameof(tls.PrivateKeyPath), Path: tls.PrivateKeyPath),
-            (Name: nameof(tls.CertificateAuthorityPath), Path: tls.CertificateAuthorityPath));
-        var missing = files.Filter(file => !File.Exists(file.Path))
-            .Map(file => $"{nameof(RaftOptions.Tls)}:{file.Name} is '{file.Path}': the file does not exist").Strict();
-        if (!missing.IsEmpty) return Fail<string, Option<TlsOptions>>(missing);
-
-        try
-        {
-            var watched = TlsOptions.WatchPemFiles(tls.CertificatePath, tls.PrivateKeyPath, tls.CertificateAuthorityPath);
-            return Success<string, Option<TlsOptions>>(watched with { MinimumVersion = tls.MinimumVersion });
-        }
-        catch (Exception failure) when (failure is CryptographicException or IOException or UnauthorizedAccessException)
-        {
-            var paths = string.Join(", ", files.Map(file => $"{file.Name} '{file.Path}'"));
-            return Fail<string, Option<TlsOptions>>($"{nameof(RaftOptions.Tls)} is {paths}: {failure.Message}");
-        }
-    }
+    private static Validation<string, Option<TlsOptions>> LoadTls(TlsOptions? tls) =>
+        tls is null ? Success<string, Option<TlsOptions>>(None) : tls.Load().Map(Some);
 }

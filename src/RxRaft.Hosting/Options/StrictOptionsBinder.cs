@@ -3,6 +3,7 @@ using System.Collections.Generic;
 using System.Diagnostics.CodeAnalysis;
 using System.Linq;
 using System.Reflection;
+using System.Security.Cryptography.X509Certificates;
 using Microsoft.Extensions.Configuration;
 
 namespace RxRaft.Hosting;
@@ -20,7 +21,7 @@ internal static class StrictOptionsBinder
     /// <exception cref="InvalidOperationException">A value has the wrong type. The message contains both.</exception>
     /// <remarks>
     /// The validator reports these problems later, together with all others. The strict mode of the .NET binder is not enough,
-    /// because it stops at the first unknown name; its normal mode ignores unknown names. The <see cref="RaftOptions.Protocol"/> have no
+    /// because it stops at the first unknown name; its normal mode ignores unknown names. The <see cref="CommonNodeOptions.Protocol"/> have no
     /// subsection: for an operator they are options like all others.
     /// </remarks>
     public static void Bind(IConfiguration section, RaftOptions options)
@@ -45,10 +46,6 @@ internal static class StrictOptionsBinder
         options.BindingProblems = FindProblems(section, typeof(RaftClientOptions), path: "");
         if (options.BindingProblems.IsEmpty) Select(section, _ => true).Bind(options, binder => binder.ErrorOnUnknownConfiguration = true);
     }
-
-    /// <summary>Returns a deep copy. The .NET binder changes an existing object, even if its properties are init-only.</summary>
-    public static ProtocolOptions CopyForBinding(ProtocolOptions settings) =>
-        settings with { Limits = settings.Limits with { }, Snapshots = settings.Snapshots with { } };
 
     private static bool IsProtocolSection(string name) => name.Equals(nameof(RaftOptions.Protocol), StringComparison.OrdinalIgnoreCase);
 
@@ -92,6 +89,8 @@ internal static class StrictOptionsBinder
     private static Seq<string> FindOptionProblems(IConfigurationSection child, Type type, string path)
     {
         if (type.GetProperty(child.Key, PropertyLookup) is not { } option) return Seq1($"{path} is not a known option");
+        if (option.PropertyType == typeof(X509Certificate2) || option.PropertyType == typeof(X509Certificate2Collection))
+            return Seq1($"{path} can be set only in code: use CertificatePath, PrivateKeyPath and CertificateAuthorityPath");
         if (option.PropertyType == typeof(IList<string>)) return FindListProblems(child, path);
 
         return (Nullable.GetUnderlyingType(option.PropertyType) ?? option.PropertyType) == typeof(TimeSpan) && IsNumberOnly(child.Value)

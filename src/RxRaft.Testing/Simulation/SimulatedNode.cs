@@ -1,5 +1,6 @@
 using System.Reactive.Concurrency;
 using System.Reactive.Linq;
+using System.Threading;
 
 namespace RxRaft.Testing;
 
@@ -129,7 +130,7 @@ internal sealed class SimulatedNode
             Transport            = network.CreateTransport(id),
             Storage              = Storage,
             Protocol             = settings,
-            RequestTimeout       = null,        // a test decides how long it waits
+            RequestTimeout       = Timeout.InfiniteTimeSpan,        // a test decides how long it waits
         });
     }
 

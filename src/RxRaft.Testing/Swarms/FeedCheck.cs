@@ -105,7 +105,9 @@ internal sealed class FeedCheck<TState, TCommand, TResult>
             }
             else if (position is { } real && !isFromOtherHistory && Random.NextBool(0.05))
             {
-                position = Random.NextBool(0.5) ? real with { History = ~real.History } : real with { Term = real.Term.Next };
+                position = Random.NextBool(0.5)
+                ? real with { History = new(~real.History.Value) }
+                : real with { Term = real.Term.Next };
                 isFromOtherHistory = true;
             }
         }

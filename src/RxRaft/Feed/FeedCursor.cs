@@ -49,7 +49,7 @@ internal sealed class FeedCursor<TState, TCommand, TResult> : IDisposable
 
         seenVersion = feed.Signal.Version;
         var end = feed.End;
-        var page = feed.History is not (> 0 and var history) ? null
+        var page = feed.History is not { Value: > 0 } history ? null
             : Position is { } position ? ReadAfter(position, history)
             : ReadStart(history);
         if (page is null) End = end;
@@ -83,7 +83,7 @@ internal sealed class FeedCursor<TState, TCommand, TResult> : IDisposable
     private static FeedPage<TState, TCommand, TResult> CreateReset(FeedPosition position, TState state, ResetCause cause) =>
         new(position, new FeedItem<TState, TCommand, TResult>.Reset(position, state, cause));
 
-    private FeedPage<TState, TCommand, TResult>? ReadStart(ulong history)
+    private FeedPage<TState, TCommand, TResult>? ReadStart(ClusterIdentity history)
     {
         // A node that had applied nothing may still restore a snapshot. Its initial state would then look like lost data.
         if (start.Entry == LogPosition.Zero)
@@ -98,7 +98,7 @@ internal sealed class FeedCursor<TState, TCommand, TResult> : IDisposable
         return reset;
     }
 
-    private FeedPage<TState, TCommand, TResult>? ReadAfter(FeedPosition position, ulong history)
+    private FeedPage<TState, TCommand, TResult>? ReadAfter(FeedPosition position, ClusterIdentity history)
     {
         // Before the window is read, so that the window has all that the confirmation covers.
         var confirmation = feed.Confirmations.Latest is { } latest && latest.Number >= firstConfirmation ? latest : null;

@@ -10,9 +10,9 @@ namespace RxRaft;
 /// </param>
 /// <param name="Index">The index of the entry. Indexes in a feed have holes, because not every entry is an applied command.</param>
 /// <remarks>To store a position, use its text: at most 54 ASCII characters, which need no escaping in a URL or an HTTP header.</remarks>
-public readonly record struct FeedPosition(ulong History, Term Term, LogIndex Index) : IParsable<FeedPosition>
+public readonly record struct FeedPosition(ClusterIdentity History, Term Term, LogIndex Index) : IParsable<FeedPosition>
 {
-    internal FeedPosition(ulong history, LogPosition entry) : this(history, entry.Term, entry.Index) { }
+    internal FeedPosition(ClusterIdentity history, LogPosition entry) : this(history, entry.Term, entry.Index) { }
 
     internal LogPosition Entry => new(Term, Index);
 
@@ -33,7 +33,7 @@ public readonly record struct FeedPosition(ulong History, Term Term, LogIndex In
             || !ulong.TryParse(third, NumberStyles.None, CultureInfo.InvariantCulture, out var index))
             return false;
 
-        position = new(history, new Term(term), new LogIndex(index));
+        position = new(new ClusterIdentity(history), new Term(term), new LogIndex(index));
         return true;
     }
 
@@ -43,5 +43,5 @@ public readonly record struct FeedPosition(ulong History, Term Term, LogIndex In
         TryParse(s, out result);
 
     /// <summary>Returns a text like <c>9f3c51e07a2b44d8-1a2ad0e7a00-1207</c>, which ends with the index.</summary>
-    public override string ToString() => TextFormat.Invariant($"{History:x16}-{Term.Value:x}-{Index.Value}");
+    public override string ToString() => TextFormat.Invariant($"{History.Value:x16}-{Term.Value:x}-{Index.Value}");
 }

@@ -40,8 +40,8 @@ internal sealed class NodeFeed<TState, TCommand, TResult>
 
     public FeedConfirmations Confirmations { get; }
 
-    /// <summary>0 until the node has joined a cluster. A restore puts the new identity into every configuration of the old log.</summary>
-    public ulong History => node.State.Configuration.Metadata.Identity.Value;
+    /// <summary>None until the node has joined. A restore puts the new identity into every configuration of the old log.</summary>
+    public ClusterIdentity History => node.State.Configuration.Metadata.Identity;
 
     /// <summary>Null while the node runs. Then it contains the reason of a halt, or null.</summary>
     public StrongBox<Exception?>? End => end;

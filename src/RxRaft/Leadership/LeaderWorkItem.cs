@@ -61,7 +61,7 @@ internal sealed class LeaderWorkItem
         lock (gate)
         {
             if (lease is null) runner.Step(new SupervisorInput.Withdrawn());
-            else if (!isStopped) runner.Step(new SupervisorInput.Granted((long)lease.Term.Value));
+            else if (!isStopped) runner.Step(new SupervisorInput.Granted(lease.Term.ToFencingToken()));
         }
     }
 
@@ -82,7 +82,7 @@ internal sealed class LeaderWorkItem
             return;
         }
 
-        var term = new Term((ulong)(long)runner.State.Token);
+        var term = Term.FromFencingToken((long)runner.State.Token);
         var started = run = new(stop => RunAsync(term, stop), () => services.Leases.IsHeld(term), LogFailure, runner.Step);
         runner.Defer(() => work.Start(started.Begin));
 

@@ -11,7 +11,7 @@ namespace RxRaft;
 /// </remarks>
 internal sealed class OutboxAttempts<T>(NodeRuntime node, Term term, TimeSpan timeout, CancellationToken leaseLost)
 {
-    public required Func<OutboxItem<T>, Term, CancellationToken, Task> Handle { get; init; }
+    public required Func<OutboxItem<T>, long, CancellationToken, Task> Handle { get; init; }
 
     /// <summary>Proposes the command that removes the item with a key. Fails if the state still has the item afterwards.</summary>
     public required Func<string, Task> Remove { get; init; }
@@ -64,7 +64,7 @@ internal sealed class OutboxAttempts<T>(NodeRuntime node, Term term, TimeSpan ti
         using var timer = node.Threads.Timers.Schedule(timeout, Cancel);
         try
         {
-            await Handle(item, term, cancellation.Token).ContinueInline();
+            await Handle(item, term.ToFencingToken(), cancellation.Token).ContinueInline();
         }
         catch (OperationCanceledException cancelled) when (cancellation.IsCancellationRequested)
         {
@@ -75,7 +75,7 @@ internal sealed class OutboxAttempts<T>(NodeRuntime node, Term term, TimeSpan ti
         if (cancellation.IsCancellationRequested)
         {
             throw new TimeoutException(
-                $"The handler returned after its timeout of {timeout}. Its work may be done, and will be repeated: raise OutboxTimeout");
+                $"The handler returned after its timeout of {timeout}. Its work may be done, and will be repeated: raise OutboxOptions.Timeout");
         }
 
         void Cancel() => node.Threads.Observers.Run(() => LostTokens.CancelAndIgnoreFailures(cancellation));

@@ -21,13 +21,13 @@ internal sealed class OutboxDispatcher<T>
 
     /// <param name="node">The node.</param>
     /// <param name="getOutbox">Returns the outbox of the latest state; null if that has none.</param>
-    /// <param name="settings">The limits.</param>
+    /// <param name="options">The limits.</param>
     /// <param name="reports">Shared by the node's outboxes.</param>
-    public OutboxDispatcher(NodeRuntime node, Func<Outbox<T>?> getOutbox, OutboxSettings settings, OutboxReports reports)
+    public OutboxDispatcher(NodeRuntime node, Func<Outbox<T>?> getOutbox, OutboxOptions options, OutboxReports reports)
     {
         (this.node, this.getOutbox, this.reports) = (node, getOutbox, reports);
         steps = new(node.Threads.Observers, node.Threads.Timers);
-        schedule = new(steps, () => node.View.Now, new(settings), () => CreateInput(new OutboxEvent.Tick()), Execute);
+        schedule = new(steps, () => node.View.Now, new(options), () => CreateInput(new OutboxEvent.Tick()), Execute);
     }
 
     public DateTimeOffset WallClock =>

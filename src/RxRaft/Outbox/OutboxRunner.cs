@@ -11,12 +11,12 @@ namespace RxRaft;
 /// <param name="pending">Selects the outbox; null while the state has none.</param>
 /// <param name="done">Creates the command that removes the item with a key.</param>
 /// <param name="handle">Does the work of an item.</param>
-/// <param name="settings">The limits.</param>
+/// <param name="options">The limits.</param>
 /// <param name="reports">Shared by the node's outboxes.</param>
 /// <param name="logFailure">Gets the key, the number of the attempt, and its failure.</param>
 internal sealed class OutboxRunner<TState, TCommand, TResult, TItem>(
     RaftNode<TState, TCommand, TResult> node, Func<TState, Outbox<TItem>?> pending, Func<string, TCommand> done,
-    Func<OutboxItem<TItem>, Term, CancellationToken, Task> handle, OutboxSettings settings, OutboxReports reports,
+    Func<OutboxItem<TItem>, long, CancellationToken, Task> handle, OutboxOptions options, OutboxReports reports,
     Action<string, int, Exception> logFailure) : IOutboxRunner
 {
     private const string PausedText = "The outbox is paused, because this cluster was restored under another name. "
@@ -25,7 +25,7 @@ internal sealed class OutboxRunner<TState, TCommand, TResult, TItem>(
     /// <summary>A stop waits this long for cancelled handlers. So does the next lease, which one that hangs must not block.</summary>
     private static readonly TimeSpan ReturnTimeout = TimeSpan.FromSeconds(1);
 
-    private readonly OutboxDispatcher<TItem> dispatcher = new(node.Runtime, () => pending(node.LatestState.State), settings, reports);
+    private readonly OutboxDispatcher<TItem> dispatcher = new(node.Runtime, () => pending(node.LatestState.State), options, reports);
     private long failureCount;
 
     public async Task RunAsync(Term term, CancellationToken leaseLost)
@@ -42,7 +42,7 @@ internal sealed class OutboxRunner<TState, TCommand, TResult, TItem>(
 
         dispatcher.SetHandingOver(LeaderDrain.IsHandingOver(node.State));
         dispatcher.BeginLease(
-            new(node.Runtime, term, settings.Timeout, leaseLost) { Handle = handle, Remove = RemoveAsync, OnFailure = OnFailure });
+            new(node.Runtime, term, options.Timeout, leaseLost) { Handle = handle, Remove = RemoveAsync, OnFailure = OnFailure });
         var ended = new TaskCompletionSource();
         using (leaseLost.Register(ended.SetResult))
         using (node.LocalStates.Subscribe(_ => dispatcher.Refresh(), _ => { }))

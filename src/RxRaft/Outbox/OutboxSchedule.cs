@@ -10,7 +10,7 @@ namespace RxRaft;
 /// fail-over repeats few items, and never one whose successor in its group has begun. Attempts outlast a lease, because a handler may
 /// ignore its cancellation. Only the first step of a lease looks at the whole backlog.
 /// </remarks>
-internal sealed record OutboxSchedule<T>(OutboxSettings Settings) : IReducer<OutboxSchedule<T>, OutboxInput<T>, OutboxEffect<T>>
+internal sealed record OutboxSchedule<T>(OutboxOptions Options) : IReducer<OutboxSchedule<T>, OutboxInput<T>, OutboxEffect<T>>
 {
     /// <summary>After this time, an item without a receiver lets the next one start, which may be for another receiver.</summary>
     /// <remarks>A later failure is slow. That includes the timeouts of the handler itself, which are often shorter than ours.</remarks>
@@ -65,7 +65,7 @@ internal sealed record OutboxSchedule<T>(OutboxSettings Settings) : IReducer<Out
 
     private ImmutableSortedSet<OutboxTicket> Pauses { get; init; } = [];
 
-    private OutboxPlaces Places { get; init; } = new(Settings.Concurrency, Settings.ReceiverConcurrency);
+    private OutboxPlaces Places { get; init; } = new(Options.Concurrency, Options.ReceiverConcurrency);
 
     private ImmutableDictionary<string, Place> Running { get; init; } = ImmutableDictionary<string, Place>.Empty;
 
@@ -200,7 +200,7 @@ internal sealed record OutboxSchedule<T>(OutboxSettings Settings) : IReducer<Out
         var next = this with { Places = Places.OnAttemptEnded(place.Entry.Lane, hasFailedSlowly) };
         if (!Entries.TryGetValue(end.Key, out var entry)) return next.Release(place);
 
-        var due = entry.Due with { Time = Now + Settings.GetRetryDelay(entry.Failures + 1) };
+        var due = entry.Due with { Time = Now + Options.GetRetryDelay(entry.Failures + 1) };
         var failed = entry with { Due = due, Failures = entry.Failures + 1, IsHandled = end.IsHandled, Failure = end.Failure };
         next = next with { Entries = Entries.SetItem(end.Key, failed with { HasFailedSlowly = hasFailedSlowly }) };
         return entry.Failures == 0
@@ -243,17 +243,17 @@ internal sealed record OutboxSchedule<T>(OutboxSettings Settings) : IReducer<Out
         // The date also counts the time under earlier leaders. The node's own clock counts even if the date is wrong.
         var entry = Entries[oldest.Key];
         var age = new TimeSpan(Math.Max((wallClock - oldest.AddedAt).Ticks, (Now - entry.Arrival.Time).Ticks));
-        if (age < Settings.AlarmAge) return this with { Lateness = None, AlarmDeadline = Now + (Settings.AlarmAge - age) };
+        if (age < Options.AlarmAge) return this with { Lateness = None, AlarmDeadline = Now + (Options.AlarmAge - age) };
         if (Lateness.IsSome && Now < AlarmDeadline) return this;
 
         var receiver = oldest.Receiver is { } name ? $" for '{name}'" : "";
-        var text = $"The outbox item {oldest.Key}{receiver} has waited for more than {Settings.AlarmAge}: {DescribeWait(entry)}";
+        var text = $"The outbox item {oldest.Key}{receiver} has waited for more than {Options.AlarmAge}: {DescribeWait(entry)}";
         return this with { Lateness = text, AlarmDeadline = Now + AlarmTextDuration };
     }
 
     private string DescribeWait(Entry entry) => (Running.GetValueOrDefault(entry.Item.Key), entry.Failure.Case) switch
     {
-        ({ } place, _) when Now - place.Since >= Settings.Timeout + CancellationGrace =>
+        ({ } place, _) when Now - place.Since >= Options.Timeout + CancellationGrace =>
             "its handler hangs, and ignores the cancellation. Restart the node",
         (_, string failure) when entry.IsHandled => $"its work is done, but its removal fails with {failure}",
         (_, string failure) => $"its handler throws {failure}",

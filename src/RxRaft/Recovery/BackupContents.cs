@@ -11,7 +11,7 @@ internal sealed record BackupContents(ClusterName Cluster, NodeId Node, DateTime
     private const int BatchBytes = 64 << 10;
 
     public BackupInfo Describe(long size) => new(
-        Cluster.Name, Log.Configuration.Metadata.Identity.ToString(), Node.Value, CreatedAt, Log.LastIndex.Value, Log.Last.Term.Value, size,
+        Cluster.Name, Log.Configuration.Metadata.Identity, Node.Value, CreatedAt, Log.LastIndex.Value, Log.Last.Term.Value, size,
         Log.Configuration.Metadata.LibraryLevel, Log.Configuration.Metadata.FeatureLevel, MayBeStale);
 
     /// <summary>Returns changes of limited size that append all entries of a log.</summary>

@@ -2,7 +2,7 @@ namespace RxRaft.Storage;
 
 /// <summary>What a backup contains.</summary>
 /// <param name="Cluster">The name of the cluster.</param>
-/// <param name="ClusterIdentity">The <see cref="Protocol.ClusterIdentity"/> as text.</param>
+/// <param name="ClusterIdentity">Distinguishes clusters with that name.</param>
 /// <param name="Node">The id of the node from which the backup was taken.</param>
 /// <param name="CreatedAt">When it was taken, by the clock of that machine.</param>
 /// <param name="LastIndex">The index of the last entry.</param>
@@ -15,8 +15,8 @@ namespace RxRaft.Storage;
 /// node: it then lacks the writes that had not reached this node, and may contain some that were never acknowledged.
 /// </param>
 public sealed record BackupInfo(
-    string Cluster, string ClusterIdentity, ulong Node, DateTimeOffset CreatedAt, ulong LastIndex, ulong LastTerm, long FileBytes,
-    int LibraryLevel, int FeatureLevel, bool MayBeStale);
+    string Cluster, ClusterIdentity ClusterIdentity, ulong Node, DateTimeOffset CreatedAt, ulong LastIndex, ulong LastTerm,
+    long FileBytes, int LibraryLevel, int FeatureLevel, bool MayBeStale);
 
 /// <summary>A file is not a complete, intact backup that this version can read. The message says why, in one line.</summary>
 internal sealed class InvalidBackupException : RaftException

@@ -9,7 +9,7 @@ namespace RxRaft.Storage;
 /// <remarks>With <see cref="Damage"/>, the values describe the log before the damage, and are 0 if that cannot be read either.</remarks>
 internal sealed record DataDirectoryReport(string Directory, string? Cluster, ulong? Node)
 {
-    /// <summary>The <see cref="Protocol.ClusterIdentity"/> as text.</summary>
+    /// <summary>The <see cref="RxRaft.ClusterIdentity"/> as text.</summary>
     public required string ClusterIdentity { get; init; }
 
     /// <summary>The latest term that the node has seen.</summary>

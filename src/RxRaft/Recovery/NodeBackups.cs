@@ -17,7 +17,7 @@ public static class NodeBackups
     /// </param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <exception cref="RaftRequestException">
-    /// <see cref="RaftNodeOptions.RequestTimeout"/> has passed, the read was rejected, or the node has not joined a cluster.
+    /// <see cref="CommonNodeOptions.RequestTimeout"/> has passed, the read was rejected, or the node has not joined a cluster.
     /// </exception>
     /// <exception cref="ObjectDisposedException">The node has stopped.</exception>
     public static Task<Backup> CreateBackupAsync(

@@ -1,6 +1,7 @@
 using System.Collections.Generic;
 using System.Linq;
 using System.Reactive.Concurrency;
+using System.Reactive.Linq;
 using System.Reactive.Subjects;
 using System.Threading;
 using System.Threading.Tasks;
@@ -11,7 +12,7 @@ namespace RxRaft;
 /// <remarks>Any thread may read its properties, and dispose of it.</remarks>
 internal sealed class ConnectionPool : IAsyncDisposable
 {
-    private readonly RemoteClientOptions options;
+    private readonly RaftClientOptions options;
     private readonly Proto.Hello hello;
     private readonly ITls? tls;
     private readonly ReducerRunner<ClientRoute, RouteInput, RouteEffect> routing;
@@ -20,15 +21,16 @@ internal sealed class ConnectionPool : IAsyncDisposable
     private readonly CancellationTokenSource disposed = new();
     private CancellationTokenSource replaced = new();
 
-    public ConnectionPool(RemoteClientOptions options, ClientVersion version)
+    public ConnectionPool(RaftClientOptions options, ClientVersion version)
     {
         this.options = options;
+        Observers = new(options);
         hello = NodeLink.CreateHello(options.ClusterName, version);
         reports.DeliverOn(options.Network.Workers).Subscribe(RunAndIgnoreFailure);      // a logger may block
         Loop = options.Network.StartLoop($"raft client of {options.Cluster}", Halt);
         try
         {
-            tls = options.Network.StartTls(options.TlsSetup with { Report = OnCertificateEvent });
+            tls = options.Network.StartTls(options.TlsSetup with { Report = OnCertificateEvent, SetAlarm = SetAlarm });
         }
         catch (Exception)
         {
@@ -39,6 +41,7 @@ internal sealed class ConnectionPool : IAsyncDisposable
         Route = new(Connection: null, Term: 0, Leader: 0, Loop.Time, replaced.Token);
         routing = new(Loop, new(ProbeInterval: options.SilenceTimeout / 2), () => new RouteInput.Tick(), Execute);
 
+        routing.States.Skip(1).Subscribe(Observers.OnRouteChanged);     // the first state has no addresses
         var start = new RouteInput.Start(options.Addresses.ToArray().AsSeq());
         Loop.Schedule(() => routing.Step(start));
     }
@@ -47,6 +50,8 @@ internal sealed class ConnectionPool : IAsyncDisposable
 
     /// <inheritdoc cref="IRequestChannel.Closed"/>
     public CancellationToken Closed => disposed.Token;
+
+    public ClientObservers Observers { get; }
 
     public Route Route { get; private set; }
 
@@ -86,7 +91,7 @@ internal sealed class ConnectionPool : IAsyncDisposable
             case RouteEffect.Reconnect(var id): links[id].Reconnect(); break;
             case RouteEffect.Switch(var best): Switch(best.Case as OpenLink); break;
             case RouteEffect.Report(var address, var problem):
-                Report(options.OnConnectionChanged, new(address, problem.Case as string));
+                Report(options.OnConnectionChanged, new(address) { Problem = problem });
                 break;
             default: throw Unreachable.Case(effect);
         }
@@ -128,7 +133,10 @@ internal sealed class ConnectionPool : IAsyncDisposable
         foreach (var link in links.Values) link.Dispose();
         tls?.Dispose();
         Switch(best: null);
+        Observers.End();
     }
+
+    private void SetAlarm(AlarmKind kind, Option<string> message) => Loop.Schedule(() => Observers.SetAlarm(kind, message));
 
     private void OnCertificateEvent(TransportEvent raised)
     {

@@ -131,7 +131,7 @@ internal sealed class NodeConnection : IDisposable
     public void GrantCredit(ulong id, uint messages) => requests.Add(new() { Id = id, Credit = messages });
 
     /// <summary>Reads replies and sends pings, as <see cref="NodeWatch"/> decides. Call it on the loop.</summary>
-    /// <param name="silenceTimeout">See <see cref="RemoteClientOptions.SilenceTimeout"/>.</param>
+    /// <param name="silenceTimeout">See <see cref="RaftClientOptions.SilenceTimeout"/>.</param>
     /// <param name="getUrgency">Returns the urgency of the link while no request waits on it.</param>
     /// <param name="onStatus">Gets the first status of the node, and each one that differs.</param>
     public void Start(TimeSpan silenceTimeout, Func<LinkUrgency> getUrgency, Action<Status> onStatus)

@@ -10,7 +10,7 @@ internal sealed class NodeLink : IDisposable
     private static readonly DialSettings DialSettings =
         new(Timeout: TimeSpan.FromSeconds(5), new(Min: TimeSpan.FromMilliseconds(20), Max: TimeSpan.FromSeconds(1)));
 
-    private readonly RemoteClientOptions options;
+    private readonly RaftClientOptions options;
     private readonly IEventLoop loop;
     private readonly Action<LinkCondition> report;
     private readonly Func<LinkUrgency> getUrgency;
@@ -23,7 +23,7 @@ internal sealed class NodeLink : IDisposable
     /// <param name="report">Gets each change.</param>
     /// <param name="getUrgency">Returns the urgency of the link while no request waits on it.</param>
     public NodeLink(
-        RemoteClientOptions options, IEventLoop loop, string address, Action<DialedSocket<WelcomedConnection>> shakeHands,
+        RaftClientOptions options, IEventLoop loop, string address, Action<DialedSocket<WelcomedConnection>> shakeHands,
         Action<LinkCondition> report, Func<LinkUrgency> getUrgency)
     {
         (this.options, this.loop, this.report, this.getUrgency) = (options, loop, report, getUrgency);

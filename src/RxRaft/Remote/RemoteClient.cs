@@ -1,5 +1,5 @@
+using System.Collections.Concurrent;
 using System.Collections.Generic;
-using System.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 using Google.Protobuf;
@@ -14,7 +14,7 @@ public static class RemoteClient
     /// <param name="stateMachine">That of the nodes, in any version. The client uses only its serializers and feature levels.</param>
     /// <exception cref="ArgumentException">An option is wrong; the message names every such option and its value.</exception>
     public static RemoteClient<TState, TCommand, TResult> Connect<TState, TCommand, TResult>(
-        RemoteClientOptions options, IStateMachine<TState, TCommand, TResult> stateMachine)
+        RaftClientOptions options, IStateMachine<TState, TCommand, TResult> stateMachine)
     {
         ArgumentNullException.ThrowIfNull(stateMachine);
         return new(new RequestSender(Validate(options), ClientVersion.Of(stateMachine)), stateMachine);
@@ -25,7 +25,7 @@ public static class RemoteClient
     /// <param name="part">That of the nodes, in any version.</param>
     /// <exception cref="ArgumentException">An option is wrong; the message names every such option and its value.</exception>
     public static RemoteClient<TState, TCommand, TResult> ConnectToPart<TState, TCommand, TResult>(
-        RemoteClientOptions options, RaftPart<TState, TCommand, TResult> part)
+        RaftClientOptions options, RaftPart<TState, TCommand, TResult> part)
     {
         var wirePart = Encode(part);
         var version = ClientVersion.Of(NoStateMachine.Instance) with { Parts = [part.Support] };
@@ -43,12 +43,11 @@ public static class RemoteClient
         return new() { Name = part.Name, MinFeatureLevel = machine.MinFeatureLevel, MaxFeatureLevel = machine.MaxFeatureLevel };
     }
 
-    private static RemoteClientOptions Validate(RemoteClientOptions options)
+    private static RaftClientOptions Validate(RaftClientOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
-        return options.FindProblems().ToList() is { Count: > 0 } problems
-            ? throw new ArgumentException(string.Join("; ", problems), nameof(options))
-            : options;
+        return options.Resolve().Match(
+            valid => valid, problems => throw new ArgumentException(string.Join("; ", problems), nameof(options)));
     }
 }
 
@@ -68,6 +67,7 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IRaftClient<TState
     private readonly RaftClient<TCommand, TResult> client;
     private readonly RemoteFeed<TState, TCommand, TResult> feed;
     private readonly CommandStreams<TCommand, TResult> streams;
+    private readonly ConcurrentDictionary<(PartSupport Version, Type Types), object> parts = [];        // each has a session
 
     internal RemoteClient(RequestSender sender, IStateMachine<TState, TCommand, TResult> stateMachine)
     {
@@ -79,22 +79,33 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IRaftClient<TState
         SharedFeed = new(feed, sender);
     }
 
-    /// <summary>The node to which requests go at the moment: the leader if it can be reached. Null while none is connected.</summary>
-    public NodeId? CurrentNode => sender.Route.Connection?.Node;
+    /// <summary>The node to which requests go at the moment: the leader if it can be reached. None without a connection.</summary>
+    public Option<NodeId> CurrentNode => (sender.Route.Connection?.Node).ToOption();
 
-    /// <summary>The options with which the client was created, also by <c>AddRaftClient</c>.</summary>
-    public RemoteClientOptions Options => sender.Options;
+    /// <summary>The condition of each address, configured or learned: the current value and every change.</summary>
+    /// <remarks>It follows the rules of the streams of a <see cref="RaftNode"/>. After a disposal it is empty, and completes.</remarks>
+    public IObservable<IReadOnlyList<ConnectionStatus>> Connections => sender.Pool.Observers.Connections;
+
+    /// <summary>The problems with the client's own certificates, oldest first: the current value and every change.</summary>
+    /// <remarks>
+    /// They are <see cref="AlarmKind.CertificateExpiring"/> and <see cref="AlarmKind.CertificateRefused"/>, as in
+    /// <see cref="RaftNode.Alarms"/>. It completes after a disposal.
+    /// </remarks>
+    public IObservable<IReadOnlyList<Alarm>> Alarms => sender.Pool.Observers.Alarms;
+
+    /// <summary>A copy of the options with which the client was created, also by <c>AddRaftClient</c>.</summary>
+    public RaftClientOptions Options => sender.Options.Copy();
 
     /// <summary>Called with the identity of the cluster that has answered, before the answer is used. By default null.</summary>
     /// <remarks>
     /// The client itself keeps to its first cluster, and follows only a restore or a recovery. This is for an application that must not
-    /// continue even then. The identity is a number other than 0. While a query is observed, the function also gets the identity of a
+    /// continue even then. While a query is observed, the function also gets the identity of a
     /// cluster that was founded anew at most of the addresses. An exception ends the request or observation, and reaches its caller.
     /// Called on any thread, also on several at once. It must not block. Set it before the first request.
     /// </remarks>
     /// <exception cref="InvalidOperationException">It is set after the client has used an answer without a check.</exception>
     [Experimental("RXRAFT002")]
-    public Action<ulong>? CheckClusterIdentity
+    public Action<ClusterIdentity>? CheckClusterIdentity
     {
         get => sender.CheckClusterIdentity;
         set => sender.CheckClusterIdentity = value;
@@ -110,11 +121,16 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IRaftClient<TState
     /// <summary>The feed for all pages of a web server.</summary>
     internal SharedFeed<TState, TCommand, TResult> SharedFeed { get; }
 
-    /// <summary>Creates a client of a part of the same cluster. Keep it, because each one opens a session.</summary>
+    /// <summary>Returns the client of a part of the same cluster.</summary>
     /// <param name="part">That of the nodes, in any version.</param>
-    /// <returns>A client that uses the connections of this one, and ends with it.</returns>
-    public IRaftClient<TPartState, TPartCommand, TPartResult> CreatePartClient<TPartState, TPartCommand, TPartResult>(
-        RaftPart<TPartState, TPartCommand, TPartResult> part) => RemoteClient.ForPart(sender, part);
+    /// <returns>Always the same object for a part. It uses the connections of this client, and ends with it.</returns>
+    public IRaftClient<TPartState, TPartCommand, TPartResult> GetPart<TPartState, TPartCommand, TPartResult>(
+        RaftPart<TPartState, TPartCommand, TPartResult> part)
+    {
+        ArgumentNullException.ThrowIfNull(part);
+        var found = parts.GetOrAdd((part.Support, part.GetType()), _ => RemoteClient.ForPart(sender, part));
+        return (IRaftClient<TPartState, TPartCommand, TPartResult>)found;
+    }
 
     /// <inheritdoc/>
     /// <remarks>

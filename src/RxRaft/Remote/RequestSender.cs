@@ -10,7 +10,7 @@ namespace RxRaft;
 /// §6.2. Attempts and pauses end on the client's loop: see <see cref="IRequestChannel.CallerTaskOptions"/> for where a caller continues.
 /// Deadlines are in the ticks of <see cref="IEventLoop.Time"/>.
 /// </remarks>
-internal sealed class RequestSender(RemoteClientOptions options, ClientVersion version, ConnectionPool? sharedPool = null)
+internal sealed class RequestSender(RaftClientOptions options, ClientVersion version, ConnectionPool? sharedPool = null)
     : IRequestChannel, IAsyncDisposable
 {
     private readonly ConnectionPool pool = sharedPool ?? new(options, version);
@@ -20,7 +20,7 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
     /// <summary>The part that all requests are for; null for the main state machine.</summary>
     public Part? Part { get; init; }
 
-    public RemoteClientOptions Options => options;
+    public RaftClientOptions Options => options;
 
     public Route Route => pool.Route;
 
@@ -32,7 +32,7 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
     public TimeSpan MaxFeedSilence => FeedConfirmations.Interval + options.SilenceTimeout;
 
     /// <summary>Gets the cluster's identity from each value and new session, before they are used. An exception ends the request.</summary>
-    public Action<ulong>? CheckClusterIdentity
+    public Action<ClusterIdentity>? CheckClusterIdentity
     {
         get;
         set => field = value is null || !hasUncheckedAnswer ? value : throw new InvalidOperationException(
@@ -50,7 +50,7 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
 
     public void CheckIdentity(ulong identity)
     {
-        if (CheckClusterIdentity is { } check) check(identity);
+        if (CheckClusterIdentity is { } check) check(new(identity));
         else if (!hasUncheckedAnswer) hasUncheckedAnswer = true;
     }
 
@@ -59,8 +59,8 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
     {
         if (CheckClusterIdentity is not { } check || route.Replacement.Case is not ClusterIdentity replacement) return;
 
-        check(route.Cluster.Own.Value);
-        check(replacement.Value);
+        check(route.Cluster.Own);
+        check(replacement);
     }
 
     public void ReportObserverFailure(string stream, Exception failure) => options.OnObserverFailed(stream, failure);
@@ -68,7 +68,7 @@ internal sealed class RequestSender(RemoteClientOptions options, ClientVersion v
     public void RunContinuation(IThreadPoolWorkItem continuation) => Network.RunContinuation(continuation);
 
     public long CreateDeadline() =>
-        options.RequestTimeout is { } timeout ? Now + Math.Min(timeout.Ticks, long.MaxValue / 2) : RequestTimeouts.Never;
+        RequestTimeouts.FindLimit(options.RequestTimeout) is { } timeout ? Now + timeout.Ticks : RequestTimeouts.Never;
 
     public bool HasPassed(long deadline) => Now >= deadline;
 

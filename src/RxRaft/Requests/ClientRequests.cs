@@ -20,7 +20,7 @@ internal sealed class ClientRequests : IRequestChannel
     /// <param name="threads">The threads of the application's requests.</param>
     /// <param name="internalThreads">Those of <see cref="Internal"/>.</param>
     /// <param name="ids">Generates the ids of requests outside a session.</param>
-    /// <param name="timeout">See <see cref="RaftNodeOptions.RequestTimeout"/>.</param>
+    /// <param name="timeout">See <see cref="CommonNodeOptions.RequestTimeout"/>.</param>
     /// <param name="maxPause">The longest pause between two attempts.</param>
     /// <param name="report">Submits an input that has no answer.</param>
     public ClientRequests(

@@ -4,7 +4,7 @@ using System.Threading;
 
 namespace RxRaft;
 
-/// <summary>Ends proposals and reads that take longer than <see cref="RaftNodeOptions.RequestTimeout"/>.</summary>
+/// <summary>Ends proposals and reads that take longer than <see cref="CommonNodeOptions.RequestTimeout"/>.</summary>
 /// <remarks>
 /// Thread-safe. One timer counts ticks, and a deadline is the number of a tick. So a request needs no timer, and does not even read a
 /// clock. A request never ends early, and a pause of the whole process does not count.
@@ -26,10 +26,13 @@ internal sealed class RequestTimeouts(TimeSpan? timeout, PendingRequests request
     private readonly int ticksPerTimeout = (int)Math.Clamp(timeout.GetValueOrDefault() / MinTickInterval, 1, MaxTicksPerTimeout);
     private long tick;
 
+    /// <summary>Returns the value of the option; null if it means no limit.</summary>
+    public static TimeSpan? FindLimit(TimeSpan requestTimeout) => requestTimeout == Timeout.InfiniteTimeSpan ? null : requestTimeout;
+
     /// <summary>Returns the error message for a timeout that is out of range.</summary>
-    public static Option<string> FindProblem(TimeSpan? requestTimeout) =>
-        requestTimeout <= TimeSpan.Zero || requestTimeout > TimeSpan.FromDays(1)
-            ? $"RequestTimeout is {requestTimeout}: it must be above 0 and at most one day, or null for no limit"
+    public static Option<string> FindProblem(TimeSpan requestTimeout) =>
+        FindLimit(requestTimeout) is { } limit && (limit <= TimeSpan.Zero || limit > TimeSpan.FromDays(1))
+            ? $"RequestTimeout is {limit}: it must be above 0 and at most one day, or Timeout.InfiniteTimeSpan (-00:00:00.001) for no limit"
             : None;
 
     /// <summary>Returns the deadline of a request that begins now. The current tick is partly over, so it does not count.</summary>

@@ -51,7 +51,8 @@ internal sealed class NodeRuntime : IDisposable
         Senders = new SenderFilter(options.Id, options.Transport);
         View = new LocalNodeView(bootTransition.State, now);
         Clients = new ClientRequests(
-            View, queue, Threads, Threads.Internal, new(startId), options.RequestTimeout, options.Protocol.HeartbeatInterval, Report);
+            View, queue, Threads, Threads.Internal, new(startId), RequestTimeouts.FindLimit(options.RequestTimeout),
+            options.Protocol.HeartbeatInterval, Report);
         Operators = new OperatorRequests(View, Clients.Pending, Clients.Ids, membership, operatorInputs);
         Observers = new NodeObservers(bootTransition.State, now, Threads.Timers, Threads.Observers, ReportObserverFailure);
         LeaderWork = new LeaderWorkRunner(

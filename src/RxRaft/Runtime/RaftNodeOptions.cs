@@ -3,8 +3,8 @@ using System.Reactive.Concurrency;
 
 namespace RxRaft;
 
-/// <summary>The options with which a node starts.</summary>
-public sealed record RaftNodeOptions
+/// <summary>The options of a node without a host: its id, and the objects that it runs on.</summary>
+public sealed record RaftNodeOptions : CommonNodeOptions
 {
     /// <summary>The node's own id, from 1. The transport, and the storage if it has an owner, must have the same id.</summary>
     public required NodeId Id { get; init; }
@@ -26,15 +26,6 @@ public sealed record RaftNodeOptions
     /// <remarks>Use one with <see cref="RaftNode.GetPart"/>. A node must have every part that was ever active in its cluster.</remarks>
     public IReadOnlyList<RaftPart> Parts { get; init; } = [];
 
-    /// <summary>Timeouts and limits; by default <see cref="ProtocolOptions.Default"/>.</summary>
-    public ProtocolOptions Protocol { get; init; } = ProtocolOptions.Default;
-
-    /// <summary>
-    /// The time after which a proposal or read, with all its retries, ends as <see cref="RequestOutcome.Unknown"/> with the cause. Above 0,
-    /// at most one day. It may end a little later: by 2 % or 20 ms, plus one heartbeat interval. By default 10 s; null for no limit.
-    /// </summary>
-    public TimeSpan? RequestTimeout { get; init; } = RequestTimeouts.Default;
-
     /// <summary>
     /// Runs the node's steps. By default the threads that deliver the inputs run them, one at a time. A virtual-time scheduler also
     /// runs the timers, the state machine and the leader's work. In a browser, its only thread runs all of this.
@@ -44,16 +35,8 @@ public sealed record RaftNodeOptions
     /// <summary>Records every step for a replay; by default none. The caller disposes it, after the node.</summary>
     public Journal? Journal { get; init; }
 
-    /// <summary>
-    /// Whether the node runs the simulator's checks of its state machine: it applies a command several times, also with another order of
-    /// hash collections, to a restored state and under another culture. At a difference it stops applying, with
-    /// <see cref="AlarmKind.ApplyStopped"/>. By default on if <c>DOTNET_ENVIRONMENT</c> or <c>ASPNETCORE_ENVIRONMENT</c> is Development.
-    /// </summary>
-    /// <remarks>
-    /// Commands are skipped so that the checks take about 2 % of the time. A state of more than 100,000 values is only checked for changes
-    /// in place.
-    /// </remarks>
-    public bool CheckDeterminism { get; init; } = "Development".Equals(
+    /// <summary><see cref="CommonNodeOptions.CheckDeterminism"/> with its default.</summary>
+    internal bool ChecksDeterminism => CheckDeterminism ?? "Development".Equals(
         Environment.GetEnvironmentVariable("DOTNET_ENVIRONMENT") ?? Environment.GetEnvironmentVariable("ASPNETCORE_ENVIRONMENT"),
         StringComparison.OrdinalIgnoreCase);
 

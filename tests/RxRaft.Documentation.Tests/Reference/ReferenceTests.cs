@@ -56,6 +56,7 @@ public sealed class ReferenceTests
 
     private static IEnumerable<string> DescribeOptions(object defaults, string prefix) => defaults.GetType().GetProperties()
         .Where(option => option.CanWrite || !option.PropertyType.IsValueType)       // collections are filled, not set
+        .Where(option => !option.PropertyType.Name.StartsWith("X509Certificate", StringComparison.Ordinal))       // only for code
         .OrderBy(IsSection).ThenBy(option => option.DeclaringType != defaults.GetType()).ThenBy(option => option.MetadataToken)
         .SelectMany(option => DescribeOption(option, option.GetValue(defaults), prefix));
 

@@ -48,7 +48,7 @@ public sealed class ClientRegistrationTests
 
     [Fact]
     public void Binder_of_the_framework_reads_the_cluster() =>
-        Assert.Equal("test", TestOptions.CreateSection(Valid).Get<RemoteClientOptions>()!.Cluster);
+        Assert.Equal("test", TestOptions.CreateSection(Valid).Get<RaftClientOptions>()!.Cluster);
 
     [Fact]
     public void Binder_of_the_framework_does_not_drop_files_for_TLS_silently()
@@ -56,7 +56,7 @@ public sealed class ClientRegistrationTests
         var section = TestOptions.CreateSection([.. Valid, ("Tls:CertificatePath", "client.pem")]);
 
         // The binder of .NET 10 throws. That of .NET 11 creates options without a certificate, which the client refuses.
-        var failure = Record.Exception(() => RemoteClient.Connect(section.Get<RemoteClientOptions>()!, ListStateMachine.Instance));
+        var failure = Record.Exception(() => RemoteClient.Connect(section.Get<RaftClientOptions>()!, ListStateMachine.Instance));
 
         Assert.Contains("Tls", failure?.Message, StringComparison.Ordinal);
     }

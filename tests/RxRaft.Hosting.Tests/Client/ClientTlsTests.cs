@@ -87,7 +87,7 @@ public sealed class ClientTlsTests
             {
                 Addresses = [$"{relay.Address}"],
                 Tls = tls,
-                OnConnectionChanged = change => Interlocked.Add(ref connected, change.Problem is null ? 1 : 0),
+                OnConnectionChanged = change => Interlocked.Add(ref connected, change.IsConnected ? 1 : 0),
             });
         await ServingCluster.WaitUntil(() => Volatile.Read(ref connected) >= 20);
 
@@ -104,7 +104,7 @@ public sealed class ClientTlsTests
         Save(CertificateUsage.Client);
         var client = cluster.Connect(options => options with
         {
-            Tls = TlsOptions.WatchPemFiles(certificate, key, authority),
+            Tls = new TlsOptions { CertificatePath = certificate, PrivateKeyPath = key, CertificateAuthorityPath = authority },
             OnCertificateProblem = text => _ = text.Contains("clientAuth", StringComparison.Ordinal) && problem.TrySetResult(text),
             Network = new SocketNetwork { CertificateCheckInterval = TimeSpan.FromMilliseconds(20) },
         });
@@ -123,7 +123,7 @@ public sealed class ClientTlsTests
 
         void Save(CertificateUsage usage)
         {
-            var issued = Issue("rxraft://test/client", Ours, usage).Certificate;
+            var issued = Issue("rxraft://test/client", Ours, usage).LoadedCertificate;
             File.WriteAllText(certificate, issued.ExportCertificatePem());
             File.WriteAllText(key, issued.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem());
         }
@@ -133,7 +133,7 @@ public sealed class ClientTlsTests
     public async Task Client_of_a_host_uses_the_configured_files()
     {
         await using var cluster = StartCluster();
-        var (file, issued) = (Path.GetTempFileName(), Issue("rxraft://test/client", Ours).Certificate);
+        var (file, issued) = (Path.GetTempFileName(), Issue("rxraft://test/client", Ours).LoadedCertificate);
         var authority = Path.GetTempFileName();
         await File.WriteAllLinesAsync(file, [issued.ExportCertificatePem(), issued.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem()]);
         await File.WriteAllTextAsync(authority, Ours.ExportCertificatePem());

@@ -27,7 +27,7 @@ public sealed class RemoteClientTests
         var client = cluster.Connect(options => options with { Addresses = [$"{follower.Value}"] });
 
         await client.ProposeAsync(new Put("x", "1"));
-        await cluster.Stop(client.CurrentNode!.Value);
+        await cluster.Stop((NodeId)client.CurrentNode);
 
         Assert.Equal("1", await client.ProposeAsync(new Put("x", "2")));
         Assert.Equal("2", (await client.ReadStateAsync())["x"]);
@@ -381,7 +381,7 @@ public sealed class RemoteClientTests
     public async Task Bad_requests_are_rejected_with_their_cause_and_the_connection_stays()
     {
         await using var cluster = new ServingCluster(1).StartAll();
-        var changes = new ConcurrentQueue<ConnectionChange>();
+        var changes = new ConcurrentQueue<ConnectionStatus>();
         var client = cluster.Connect(options => options with { OnConnectionChanged = changes.Enqueue, SilenceTimeout = MaxWait });
         var unknown = new RaftQuery<StringMap, int, int>("count", (store, _) => store.Count);
         var withNumber = new RaftQuery<StringMap, int, int>("get", (_, _) => 0);
@@ -395,7 +395,7 @@ public sealed class RemoteClientTests
         await AssertRejected("MaxFrameBytes", client.ProposeAsync(new Put("x", new('x', 5 << 20))));
 
         Assert.Equal("xx", await client.ReadAsync(Repeat, 2));
-        Assert.Null(Assert.Single(changes).Problem);
+        Assert.True(Assert.Single(changes).IsConnected);
     }
 
     [Fact]
@@ -511,18 +511,18 @@ public sealed class RemoteClientTests
     [InlineData("db-1:7000", "AllowPlaintext")]
     public void Invalid_address_is_named(string address, string error)
     {
-        var options = new RemoteClientOptions { Cluster = Name.Name, Addresses = [address] };
+        var options = new RaftClientOptions { Cluster = Name.Name, Addresses = [address] };
 
         var failure = Assert.Throws<ArgumentException>(() => RemoteClient.Connect(options, KeyValueStateMachine.Instance));
 
         Assert.Matches($"'{address}'.*{error}", failure.Message);
     }
 
-    internal static async Task<string> GetFirstProblem(ServingCluster cluster, Func<RemoteClientOptions, RemoteClientOptions> configure)
+    internal static async Task<string> GetFirstProblem(ServingCluster cluster, Func<RaftClientOptions, RaftClientOptions> configure)
     {
         var first = new TaskCompletionSource<string?>(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var client = cluster.Connect(
-            options => configure(options) with { OnConnectionChanged = change => first.TrySetResult(change.Problem) });
+            options => configure(options) with { OnConnectionChanged = change => first.TrySetResult(change.Problem.Case as string) });
         return await first.Task.WaitAsync(MaxWait) ?? "connected";
     }
 

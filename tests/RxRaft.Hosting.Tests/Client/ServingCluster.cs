@@ -98,13 +98,13 @@ internal sealed class ServingCluster : IAsyncDisposable
     }
 
     public RemoteClient<StringMap, KeyValueCommand, Option<string>> Connect(
-        Func<RemoteClientOptions, RemoteClientOptions>? configure = null) => Connect(KeyValueStateMachine.Instance, configure);
+        Func<RaftClientOptions, RaftClientOptions>? configure = null) => Connect(KeyValueStateMachine.Instance, configure);
 
     public RemoteClient<TState, TCommand, TResult> Connect<TState, TCommand, TResult>(
-        IStateMachine<TState, TCommand, TResult> program, Func<RemoteClientOptions, RemoteClientOptions>? configure = null)
+        IStateMachine<TState, TCommand, TResult> program, Func<RaftClientOptions, RaftClientOptions>? configure = null)
     {
         string[] addresses = [.. Addresses.Values.Select(address => $"{address}")];
-        var options = new RemoteClientOptions { Cluster = Name.Name, Addresses = addresses, RequestTimeout = MaxWait };
+        var options = new RaftClientOptions { Cluster = Name.Name, Addresses = addresses, RequestTimeout = MaxWait };
         var client = RemoteClient.Connect(configure?.Invoke(options) ?? options, program);
         clients.Add(client);
         return client;

@@ -27,10 +27,10 @@ internal sealed class VirtualServingCluster
     public Member[] Members { get; }
 
     public RemoteClient<StringMap, KeyValueCommand, Option<string>> Connect(
-        Func<RemoteClientOptions, RemoteClientOptions>? configure = null)
+        Func<RaftClientOptions, RaftClientOptions>? configure = null)
     {
         string[] addresses = [.. Members.Select(member => $"{member.Address}")];
-        var options = new RemoteClientOptions { Cluster = Name.Name, Addresses = addresses, Network = Sockets.StartProcess(ClientHost) };
+        var options = new RaftClientOptions { Cluster = Name.Name, Addresses = addresses, Network = Sockets.StartProcess(ClientHost) };
         return RemoteClient.Connect(configure?.Invoke(options) ?? options, KeyValueStateMachine.Instance);
     }
 

@@ -78,7 +78,7 @@ public sealed class RaftOperationsTests : IAsyncLifetime
         // A connection from the time when one of the nodes was blank stays open.
         await WebHosts.WaitUntil(() => hosts.GetNode(follower).State.CommitIndex > LogIndex.Zero);
         var own = Get<HostedOperators>(follower).Handler.Status.GetOwnReport();
-        var foreign = own with { Leader = 9, Term = 1_000, Node = own.Node with { ClusterIdentity = $"{new ClusterIdentity(7)}" } };
+        var foreign = own with { Leader = 9, Term = 1_000, Node = own.Node with { ClusterIdentity = new(7) } };
         Get<TcpTransport>(follower).Operators.Handler = (_, _) =>
             Task.FromResult(JsonSerializer.SerializeToUtf8Bytes(new OperatorReply(Status: foreign), JsonSerializerOptions.Web));
 

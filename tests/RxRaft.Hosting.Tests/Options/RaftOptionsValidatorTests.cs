@@ -31,7 +31,7 @@ public sealed class RaftOptionsValidatorTests
     [InlineData("Peers:two", "localhost:7000", "Peers has an address for 'two': the id of a node must be a number")]
     [InlineData("Peers:02", "localhost:7000", "Peers has S2 twice")]
     [InlineData("MaxElectionTimeout", "00:00:00.100", "MaxElectionTimeout is 100.0 ms: it must be above MinElectionTimeout, 1000.0 ms")]
-    [InlineData("RequestTimeout", "-00:00:01", "RequestTimeout is -00:00:01: it must be between 0 (no limit) and one day")]
+    [InlineData("RequestTimeout", "-00:00:01", "RequestTimeout is -00:00:01: it must be above 0 and at most one day")]
     [InlineData("Health:ReadTimeout", "0", "Health:ReadTimeout is 00:00:00: it must be above 0 and at most one day")]
     [InlineData("HeartbeatInterval", "0", "HeartbeatInterval is 0.0 ms: it must be above 0 ms")]
     [InlineData("ClockDriftBound", "1", "ClockDriftBound is 1: it must be at least 0 and below 1")]

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Threading;
 using Microsoft.Extensions.Configuration;
 
 namespace RxRaft.Hosting;
@@ -93,7 +94,7 @@ public sealed class ResolvedRaftOptionsTests
         var (min, max, heartbeat, _, _) = resolved.Protocol;
 
         Assert.Equal((1, 2, 0.1), (min.TotalSeconds, max.TotalSeconds, heartbeat.TotalSeconds));
-        Assert.Equal(TimeSpan.FromSeconds(10), resolved.RequestTimeout);
+        Assert.Equal(TimeSpan.FromSeconds(10), new RaftOptions().RequestTimeout);
     }
 
     [Fact]
@@ -102,7 +103,7 @@ public sealed class ResolvedRaftOptionsTests
         var resolved = Resolve("");
         var plain = new RaftNodeOptions { Id = new(1), Transport = null!, Storage = null! };
 
-        Assert.Equal((plain.Protocol, plain.RequestTimeout), (resolved.Protocol, resolved.RequestTimeout));
+        Assert.Equal(plain.Protocol, resolved.Protocol);
     }
 
     [Fact]
@@ -158,7 +159,15 @@ public sealed class ResolvedRaftOptionsTests
     }
 
     [Fact]
-    public void Request_timeout_of_zero_means_no_limit() => Assert.Null(Resolve("", ("RequestTimeout", "0")).RequestTimeout);
+    public void Request_timeout_can_be_infinite_in_a_configuration()
+    {
+        var options = new RaftOptions();
+
+        StrictOptionsBinder.Bind(TestOptions.CreateSection(("RequestTimeout", "-00:00:00.001")), options);
+
+        Assert.Equal(Timeout.InfiniteTimeSpan, options.RequestTimeout);
+        Assert.Empty(HostingOptionsValidation.FindProblems(options));
+    }
 
     [Fact]
     public void One_setting_gives_the_timeouts_of_the_paper()

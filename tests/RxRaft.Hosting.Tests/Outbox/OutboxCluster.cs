@@ -37,8 +37,8 @@ internal sealed record Delivery(NodeId Node, OutboxItem<string> Item, Term Term,
 internal sealed class TestHandler(Func<OutboxItem<string>, Term, CancellationToken, Task> deliver, Action? onDisposed = null)
     : IOutboxHandler<string>, IDisposable
 {
-    public Task HandleAsync(OutboxItem<string> item, Term term, CancellationToken cancellationToken) =>
-        deliver(item, term, cancellationToken);
+    public Task HandleAsync(OutboxItem<string> item, long fencingToken, CancellationToken cancellationToken) =>
+        deliver(item, Term.FromFencingToken(fencingToken), cancellationToken);
 
     public void Dispose() => onDisposed?.Invoke();
 }
@@ -48,7 +48,7 @@ internal sealed class OutboxCluster : IDisposable
 {
     public OutboxCluster(
         Func<Delivery, Task>? deliver = null, Func<string, PostCommand>? done = null, Action<RaftOptions>? configure = null,
-        Func<NodeId, int>? getPriority = null)
+        Func<NodeId, int>? getPriority = null, OutboxOptions? limits = null)
     {
         var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1) with { MaxClockDrift = 0 };
         Cluster = new(options.WithServices(Register), new TestScheduler());
@@ -68,7 +68,7 @@ internal sealed class OutboxCluster : IDisposable
             if (getPriority is not null)
                 services.Configure<RaftOptions>(raft => raft.Protocol = raft.Protocol with { LeaderPriority = getPriority(node) });
             services.AddRaft(raft => configure?.Invoke(raft), new PostStateMachine())
-                .AddOutbox<string, TestHandler>(outbox => outbox, done ?? (key => new(Remove: key)));
+                .AddOutbox<string, TestHandler>(outbox => outbox, done ?? (key => new(Remove: key)), limits);
         }
     }
 

@@ -76,7 +76,7 @@ public sealed class OutboxTests
     [Fact]
     public void Item_that_fails_has_growing_pauses_and_holds_up_only_its_group()
     {
-        using var post = new OutboxCluster(FailIfBad, configure: options => options.OutboxMaxRetryDelay = TimeSpan.FromSeconds(5));
+        using var post = new OutboxCluster(FailIfBad, limits: new() { MaxRetryDelay = TimeSpan.FromSeconds(5) });
         post.Add("x:bad", "x:2", "y:1", "y:2", "y:3", "free").Run(18);
 
         Assert.Equal([1, 2, 4, 5, 5], post.GetPauses("x:bad"));
@@ -109,7 +109,7 @@ public sealed class OutboxTests
     [Fact]
     public void Concurrency_is_limited()
     {
-        using var post = new OutboxCluster(delivery => delivery.Sleep(1), configure: options => options.OutboxConcurrency = 2);
+        using var post = new OutboxCluster(delivery => delivery.Sleep(1), limits: new() { Concurrency = 2 });
 
         Assert.Equal(["a", "b"], post.Add("a", "b", "c", "d", "e").Run(0.9).Texts);
         Assert.Equal(4, post.Run(1).Deliveries.Count);
@@ -138,7 +138,7 @@ public sealed class OutboxTests
     {
         using var post = new OutboxCluster(
             delivery => delivery.Item.Value == "slow" ? delivery.Sleep(100) : delivery.Sleep(15, obeysToken: false),
-            configure: options => (options.OutboxTimeout, options.OutboxAlarmAge) = (TimeSpan.FromSeconds(3), TimeSpan.FromSeconds(13.5)));
+            limits: new() { Timeout = TimeSpan.FromSeconds(3), AlarmAge = TimeSpan.FromSeconds(13.5) });
         post.Add("deaf", "slow").Run(14);
 
         Assert.Equal([4, 5], post.GetPauses("slow"));
@@ -149,7 +149,7 @@ public sealed class OutboxTests
     public void Return_after_the_timeout_is_a_failure()
     {
         using var post = new OutboxCluster(
-            delivery => Task.WhenAny(delivery.Sleep(100)), configure: options => options.OutboxTimeout = TimeSpan.FromSeconds(3));
+            delivery => Task.WhenAny(delivery.Sleep(100)), limits: new() { Timeout = TimeSpan.FromSeconds(3) });
 
         Assert.Equal(["a"], post.Add("a").Run(5).Waiting);
         Assert.Equal((2, 1), (post.Deliveries.Count, Measure<long>(post, "failures")));
@@ -160,11 +160,11 @@ public sealed class OutboxTests
     {
         using var post = new OutboxCluster(
             delivery => delivery.Sleep(4, obeysToken: false),
-            configure: options => (options.OutboxTimeout, options.OutboxAlarmAge) = (TimeSpan.FromSeconds(3), TimeSpan.FromSeconds(6)));
+            limits: new() { Timeout = TimeSpan.FromSeconds(3), AlarmAge = TimeSpan.FromSeconds(6) });
 
         var alarm = Assert.Single(post.Add("a").Run(7).Leader.Status.Alarms);
 
-        Assert.Contains("may be done, and will be repeated: raise OutboxTimeout", alarm.Message);
+        Assert.Contains("may be done, and will be repeated: raise OutboxOptions.Timeout", alarm.Message);
     }
 
     [Fact]
@@ -172,9 +172,9 @@ public sealed class OutboxTests
     {
         var names = new TaskCompletionSource<(string?, string?)>(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var hosts = await TestHosts.Start(1, (builder, raft) => builder.Services
-            .Configure<RaftOptions>(options => options.OutboxTimeout = TimeSpan.FromMilliseconds(200))
             .AddScoped(_ => new TestHandler((_, _, token) => Block(token)))
-            .AddRaft(raft, new PostStateMachine()).AddOutbox<string, TestHandler>(outbox => outbox, key => new(Remove: key)));
+            .AddRaft(raft, new PostStateMachine())
+            .AddOutbox<string, TestHandler>(outbox => outbox, key => new(Remove: key), new() { Timeout = TimeSpan.FromMilliseconds(200) }));
 
         await hosts.GetService<RaftNode<Outbox<string>, PostCommand, int>>().ProposeAsync(new(["a"]));
 
@@ -198,7 +198,7 @@ public sealed class OutboxTests
     {
         using var post = new OutboxCluster(
             delivery => delivery.Sleep(delivery.Item.Receiver == "dead" ? 1000 : 0, obeysToken: false),
-            configure: options => options.OutboxReceiverConcurrency = 2);
+            limits: new() { ReceiverConcurrency = 2 });
         var first = post.Add("1@dead", "2@dead", "3@dead").Run(1).Leader.Id;
         _ = post.Leader.Operators.TryTransferLeadership(post.Follower);
         _ = post.Run(6).Leader.Operators.TryTransferLeadership(first);

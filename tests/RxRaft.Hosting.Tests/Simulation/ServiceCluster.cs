@@ -77,7 +77,7 @@ internal sealed class ServiceCluster : IDisposable
 
     private sealed class Leader(Func<CancellationToken, Task> run) : ILeaderService
     {
-        public Task ExecuteAsync(Leadership leadership, CancellationToken leadershipLost) => run(leadershipLost);
+        public Task ExecuteAsync(long fencingToken, CancellationToken leadershipLost) => run(leadershipLost);
     }
 }
 

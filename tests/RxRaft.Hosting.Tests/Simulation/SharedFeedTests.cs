@@ -52,7 +52,7 @@ public sealed class SharedFeedTests : IDisposable
     {
         Start();
         AssertCurrent(Open());
-        var foreign = new FeedPosition(Leader.Feed.History + 1, Leader.Feed.Window.Latest.Entry);
+        var foreign = new FeedPosition(new(Leader.Feed.History.Value + 1), Leader.Feed.Window.Latest.Entry);
 
         for (var i = 0; i < 30; i++)
         {
@@ -161,7 +161,8 @@ public sealed class SharedFeedTests : IDisposable
         var position = GetPosition();
         Increment(2);
 
-        var page = Open(new(position.History + otherIdentity, new(position.Term.Value + otherTerm), position.Index), seenCount: -7);
+        var history = new ClusterIdentity(position.History.Value + otherIdentity);
+        var page = Open(new(history, new(position.Term.Value + otherTerm), position.Index), seenCount: -7);
 
         AssertCurrent(page);
         Assert.Equal(1, page.Resets);

@@ -211,7 +211,7 @@ public sealed class JudgeTests
 
     private sealed class FailingLeader : ILeaderService
     {
-        public Task ExecuteAsync(Leadership leadership, CancellationToken leadershipLost) => throw new IOException();
+        public Task ExecuteAsync(long fencingToken, CancellationToken leadershipLost) => throw new IOException();
     }
 
     private sealed class Restless(IScheduler scheduler, IServiceProvider services) : BackgroundService

@@ -117,6 +117,6 @@ public sealed class SickLeaderTests : IDisposable
 
     private sealed class Service(Func<CancellationToken, Task> work) : ILeaderService
     {
-        public Task ExecuteAsync(Leadership leadership, CancellationToken leadershipLost) => work(leadershipLost);
+        public Task ExecuteAsync(long fencingToken, CancellationToken leadershipLost) => work(leadershipLost);
     }
 }

@@ -45,7 +45,7 @@ public sealed class LeaderServiceTests : TaskContract
 
     private sealed class Service(Func<CancellationToken, Task> work) : ILeaderService
     {
-        public Task ExecuteAsync(Leadership leadership, CancellationToken leadershipLost) => work(leadershipLost);
+        public Task ExecuteAsync(long fencingToken, CancellationToken leadershipLost) => work(leadershipLost);
     }
 }
 

@@ -165,8 +165,8 @@ public sealed class LeaderLeaseTests
     /// <summary>Starts work on every node that becomes leader, and records when two nodes work at once.</summary>
     private sealed class LeaderWork
     {
-        private readonly Dictionary<NodeId, (Term Term, CancellationToken LeadershipLost)> running = [];
-        private readonly System.Collections.Generic.HashSet<Term> terms = [];
+        private readonly Dictionary<NodeId, (long Term, CancellationToken LeadershipLost)> running = [];
+        private readonly System.Collections.Generic.HashSet<long> terms = [];
 
         /// <summary>The number of terms in which work ran.</summary>
         public int TermCount => terms.Count;

@@ -112,12 +112,12 @@ public sealed class FeedWindowTests
     public void Decoded_values_take_a_sixteenth_of_the_window_and_belong_to_one_history()
     {
         var values = new RecentValues<byte[]>(windowBytes: 16 * 35_000);
-        var positions = Enumerable.Range(1, 100).Select(index => new FeedPosition(1, GetPosition((ulong)index))).ToList();
+        var positions = Enumerable.Range(1, 100).Select(index => new FeedPosition(new(1), GetPosition((ulong)index))).ToList();
 
         foreach (var position in positions) values.Add(position, new byte[10_000]);
 
         Assert.Equal(positions[^3..], positions.Where(position => values.TryGet(position, out _)));
-        Assert.False(values.TryGet(positions[^1] with { History = 2 }, out _));
+        Assert.False(values.TryGet(positions[^1] with { History = new(2) }, out _));
     }
 
     /// <summary>Each term has 16 entries.</summary>

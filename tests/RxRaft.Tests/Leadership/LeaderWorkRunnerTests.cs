@@ -23,7 +23,7 @@ public sealed class LeaderWorkRunnerTests
         harness.AnswerHeartbeat();
         harness.AdvanceBy(1);
 
-        Assert.Equal(harness.Node.State.CurrentTerm, Assert.Single(runs).Term);
+        Assert.Equal(harness.Node.State.CurrentTerm.ToFencingToken(), Assert.Single(runs).Term);
         Assert.False(runs[0].Lost.IsCancellationRequested);
     }
 

@@ -169,7 +169,8 @@ public sealed class WhileLeaderTests
     });
 
     private IDisposable Observe(Func<Term, IObservable<string>> work) =>
-        harness.Node.WhileLeader(work).Subscribe(events.Add, error => events.Add($"error: {error.Message}"), () => events.Add("completed"));
+        harness.Node.WhileLeader(token => work(Term.FromFencingToken(token)))
+            .Subscribe(events.Add, error => events.Add($"error: {error.Message}"), () => events.Add("completed"));
 
     private void LoseAndRegainLease()
     {

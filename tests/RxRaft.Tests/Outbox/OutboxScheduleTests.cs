@@ -11,7 +11,7 @@ public sealed class OutboxScheduleTests
 
     private readonly PriorityQueue<OutboxAttempt<Work>, TimeSpan> running = new();
     private readonly List<(OutboxItem<Work> Item, double At)> starts = [];
-    private OutboxSchedule<Work> schedule = new(OutboxSettings.Default);
+    private OutboxSchedule<Work> schedule = new(new OutboxOptions());
     private Outbox<Work> outbox = new("test");
     private DateTimeOffset startDate = DateTimeOffset.UnixEpoch;
     private TimeSpan now;
@@ -115,7 +115,7 @@ public sealed class OutboxScheduleTests
     {
         Add(Refusing);
         Run(50);
-        (schedule, startDate) = (new(OutboxSettings.Default), startDate.AddHours(hours));
+        (schedule, startDate) = (new(new OutboxOptions()), startDate.AddHours(hours));
         Step(new OutboxEvent.LeaseBegan());
 
         Run(seconds - 1);

@@ -5,10 +5,10 @@ using System.Threading.Tasks;
 namespace RxRaft.Tests;
 
 /// <summary>The runs of a leader's work, in order: the term, and the token that is cancelled when the leadership is lost.</summary>
-internal sealed class LeaderWorkRuns : List<(Term Term, CancellationToken Lost)>
+internal sealed class LeaderWorkRuns : List<(long Term, CancellationToken Lost)>
 {
     /// <summary>Work that runs until it is cancelled.</summary>
-    public Task RunUntilCancelled(Term term, CancellationToken leadershipLost)
+    public Task RunUntilCancelled(long term, CancellationToken leadershipLost)
     {
         Add((term, leadershipLost));
         var cancelled = new TaskCompletionSource();

@@ -14,7 +14,7 @@ internal sealed class SteadyCommands(ITransport transport, IStorage storage) : I
         Transport = transport,
         Storage = storage,
         Protocol = ProtocolOptions.Paper,
-        RequestTimeout = null,
+        RequestTimeout = Timeout.InfiniteTimeSpan,
     }, ListStateMachine.Instance);
 
     public Task ExpectNoAlarm(AlarmKind kind) => ExpectAfterEachCommand(kind, isRaised: false);

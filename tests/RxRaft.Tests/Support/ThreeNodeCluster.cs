@@ -4,6 +4,7 @@ using System.IO;
 using System.Linq;
 using System.Reactive.Linq;
 using System.Reactive.Subjects;
+using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Reactive.Testing;
 
@@ -72,7 +73,7 @@ internal sealed class ThreeNodeCluster
         {
             Id = id,
             InitialConfiguration = initialConfiguration,
-            RequestTimeout = requestTimeout,
+            RequestTimeout = requestTimeout ?? Timeout.InfiniteTimeSpan,
             Transport = Connect(id),
             Storage = new HangingStorage(GetStorage(id), () => nodesWithHungStorage.Contains(id)),
             Protocol = (configure ?? (unchanged => unchanged))(settings),

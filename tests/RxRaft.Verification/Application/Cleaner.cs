@@ -47,12 +47,12 @@ internal sealed class Cleaner(Shop shop, IServiceProvider services, Cleaner.Atte
         bool IsOverdue(Work work) => work is { Resource: Resource, HasOverrun: true } && !store.WasPaused(work.Job.Process);
     }
 
-    public async Task ExecuteAsync(Leadership leadership, CancellationToken leadershipLost)
+    public async Task ExecuteAsync(long fencingToken, CancellationToken leadershipLost)
     {
         var job = new Job(shop, services, leadershipLost);
         try
         {
-            var work = new Work(job, Resource, (long)leadership.Term.Value, leadershipLost) { IsSupervised = true };
+            var work = new Work(job, Resource, fencingToken, leadershipLost) { IsSupervised = true };
             await shop.Store.RunAsync(work, maxStopSeconds: 0);
             if (work.HasOverrun) attempts.FailedIn.Add(job.Process);
             await shop.Store.CleanUpAsync(work);

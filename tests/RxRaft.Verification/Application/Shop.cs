@@ -215,7 +215,6 @@ internal sealed class Shop
             options.Protocol = options.Protocol with { Snapshots = new() { Entries = entries, TrailingEntries = entries / 15 } };
         if (!HasSmallLimits) return;
 
-        (options.OutboxConcurrency, options.OutboxReceiverConcurrency) = (12, 3);
         options.Protocol = options.Protocol with
         {
             Limits = new() { SnapshotChunkBytes = 300, MaxFeedCommands = 100 },

@@ -47,7 +47,7 @@ internal sealed class ShopProcesses(string program, string directory) : IDisposa
             program, process == Projection ? "--Projection=true" : $"--Replica={process}", $"--Data={directory}", $"--Port={port}",
             "--StopWithParent=true", "--Raft:Snapshots:Entries=2000",       // so that replicas restart from snapshots
             $"--Raft:LeaderPriority={(process == Preferred ? 2 : 1)}", "--Raft:PreferredLeaderDelay=00:00:02",
-            "--Raft:OutboxAlarmAge=00:00:15", "--Logging:LogLevel:Orders.MailSender=Information", "--AllowOperators=true");
+            "--Mails:AlarmAge=00:00:15", "--Logging:LogLevel:Orders.MailSender=Information", "--AllowOperators=true");
         runs[process].Add(new(process != Preferred ? command : command.WithEnvironmentVariables(variables => variables
             .Set(command.EnvironmentVariables).Set("LD_PRELOAD", fakeTimeLibrary).Set("FAKETIME", "+2h")
             .Set("FAKETIME_DONT_FAKE_MONOTONIC", "1").Set("FAKETIME_FORCE_MONOTONIC_FIX", "0"))));

@@ -71,9 +71,14 @@ internal sealed record ClientRoute(TimeSpan ProbeInterval) : IReducer<ClientRout
     public bool IsConnecting => Links.Exists(link => link is { Condition: Connecting, Origin: not LinkOrigin.Probe });
 
     /// <summary>Says why some addresses are not connected; empty if all are.</summary>
-    public string Problems => string.Join("; ", Links
-        .Filter(link => link is { Condition: not Open, Origin: not LinkOrigin.Probe })
-        .Map(link => $"{link.Address}: {Describe(link)}"));
+    public string Problems =>
+        string.Join("; ", DescribeLinks().Choose(link => link.Problem.Map(problem => $"{link.Address}: {problem}")));
+
+    /// <summary>Returns each address with the reason why it is not connected, if there is one.</summary>
+    public Seq<(string Address, Option<string> Problem)> DescribeLinks() => Links
+        .Filter(link => link.Origin != LinkOrigin.Probe)
+        .Map(link => (link.Address, link.Condition is Open ? None : Some(Describe(link))))
+        .Strict();
 
     /// <summary>The end of subscriptions that would wait for ever: no address serves clients, or the cluster was replaced.</summary>
     public Option<RequestOutcome.Rejected> Refusal =>

@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 namespace RxRaft.Hosting;
 
 /// <summary>Creates the runner of one call of <c>AddOutbox</c>.</summary>
-internal delegate IOutboxRunner OutboxFactory(RaftNode node, OutboxSettings settings, OutboxReports reports, HostedOutboxes host);
+internal delegate IOutboxRunner OutboxFactory(RaftNode node, OutboxReports reports, HostedOutboxes host);
 
 /// <summary>The outboxes of a host's node, with their scopes and their log.</summary>
 internal sealed class HostedOutboxes(IEnumerable<OutboxFactory> factories, IServiceScopeFactory scopes, ILoggerFactory loggerFactory)
@@ -21,18 +21,9 @@ internal sealed class HostedOutboxes(IEnumerable<OutboxFactory> factories, IServ
     /// <exception cref="InvalidOperationException">Two outboxes have the same name.</exception>
     public void Start(RaftNode node, RaftOptions options, TimeProvider nodeTime)
     {
-        var settings = new OutboxSettings
-        {
-            Concurrency = options.OutboxConcurrency,
-            ReceiverConcurrency = options.OutboxReceiverConcurrency,
-            Timeout = options.OutboxTimeout,
-            RetryDelay = options.OutboxRetryDelay,
-            MaxRetryDelay = options.OutboxMaxRetryDelay,
-            AlarmAge = options.OutboxAlarmAge,
-        };
         var reports = new OutboxReports(node.Runtime.Report, options.LeadershipTransferTimeout);
         time = nodeTime;
-        runners = [.. factories.Select(create => create(node, settings, reports, this))];
+        runners = [.. factories.Select(create => create(node, reports, this))];
         if (Measure().GroupBy(outbox => outbox.Name).FirstOrDefault(named => named.Count() > 1) is { Key: var name })
             throw new InvalidOperationException(
                 $"Two outboxes are named '{name}', so their keys would collide: give each its own name, and call AddOutbox once for each");
@@ -46,12 +37,13 @@ internal sealed class HostedOutboxes(IEnumerable<OutboxFactory> factories, IServ
 
     public IEnumerable<OutboxMeasurement> Measure() => runners.Select(runner => runner.Measure()).OfType<OutboxMeasurement>();
 
-    public async Task HandleAsync<TItem, THandler>(OutboxItem<TItem> item, Term term, CancellationToken cancellationToken)
+    public async Task HandleAsync<TItem, THandler>(OutboxItem<TItem> item, long fencingToken, CancellationToken cancellationToken)
         where THandler : IOutboxHandler<TItem>
     {
         var scope = scopes.CreateAsyncScope();
         await using (scope.ConfigureAwait(false))
-            await scope.ServiceProvider.GetRequiredService<THandler>().HandleAsync(item, term, cancellationToken).ConfigureAwait(false);
+            await scope.ServiceProvider.GetRequiredService<THandler>().HandleAsync(item, fencingToken, cancellationToken)
+                .ConfigureAwait(false);
     }
 
     /// <remarks>When a receiver is down, a whole backlog fails at once.</remarks>
@@ -66,5 +58,6 @@ internal sealed class HostedOutboxes(IEnumerable<OutboxFactory> factories, IServ
 /// <summary>Runs all outboxes while the node is the leader.</summary>
 internal sealed class OutboxService(HostedOutboxes outboxes) : ILeaderService
 {
-    public Task ExecuteAsync(Leadership leadership, CancellationToken leadershipLost) => outboxes.RunAsync(leadership.Term, leadershipLost);
+    public Task ExecuteAsync(long fencingToken, CancellationToken leadershipLost) =>
+        outboxes.RunAsync(Term.FromFencingToken(fencingToken), leadershipLost);
 }

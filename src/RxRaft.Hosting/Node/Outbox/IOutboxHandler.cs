@@ -9,15 +9,15 @@ public interface IOutboxHandler<T>
 {
     /// <summary>Does the work of one item. If it returns, the item is removed; if it throws, it is called again after a pause.</summary>
     /// <param name="item">It is done <b>at least once</b>, so pass its key to the receiver, which must ignore repetitions.</param>
-    /// <param name="term">A fencing token: a receiver that rejects lower terms than it has seen is safe from a deposed leader.</param>
+    /// <param name="fencingToken">A receiver that rejects lower tokens than it has seen is safe from a deposed leader.</param>
     /// <param name="cancellationToken">
-    /// Cancelled when the node loses its lease or stops, and after <see cref="RaftOptions.OutboxTimeout"/>. A return after that does not
+    /// Cancelled when the node loses its lease or stops, and after <see cref="OutboxOptions.Timeout"/>. A return after that does not
     /// count as a success: the item is attempted again.
     /// </param>
     /// <remarks>
     /// Called only while the node holds the leader's lease, outside the thread pool, so it may block. Each call has a new scope of
-    /// services. Up to <see cref="RaftOptions.OutboxConcurrency"/> calls run at the same time. To give up an item that can never
+    /// services. Up to <see cref="OutboxOptions.Concurrency"/> calls run at the same time. To give up an item that can never
     /// succeed, return before the token is cancelled.
     /// </remarks>
-    Task HandleAsync(OutboxItem<T> item, Term term, CancellationToken cancellationToken);
+    Task HandleAsync(OutboxItem<T> item, long fencingToken, CancellationToken cancellationToken);
 }

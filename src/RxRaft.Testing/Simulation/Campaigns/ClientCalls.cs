@@ -94,11 +94,12 @@ internal sealed class ClientCalls<TState, TCommand, TResult>
     private void CheckDuration(RaftNode node, TimeSpan start, bool hasTimedOut, TimeSpan? earliestTimeout)
     {
         var (duration, options) = ((cluster.Now - start) * cluster.GetClockRate(node.Id), node.Runtime.Options);
-        if (hasTimedOut && !(duration >= options.RequestTimeout || duration >= earliestTimeout))
+        var timeout = RequestTimeouts.FindLimit(options.RequestTimeout);
+        if (hasTimedOut && !(duration >= timeout || duration >= earliestTimeout))
             Fail($"a request at {node.Id} timed out after only {Transcript.FormatTime(duration)}");
 
         // The pause before a retry is not cut short.
-        var latestEnd = options.RequestTimeout + options.Protocol.HeartbeatInterval + Tolerance;
+        var latestEnd = timeout + options.Protocol.HeartbeatInterval + Tolerance;
         if (duration > latestEnd && asleepUntil.GetValueOrDefault(node.Id) <= start)
             Fail($"a request at {node.Id} took {Transcript.FormatTime(duration)}, in spite of its RequestTimeout");
     }

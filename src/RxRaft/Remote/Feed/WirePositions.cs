@@ -6,8 +6,8 @@ namespace RxRaft;
 internal static class WirePositions
 {
     public static Position ToWire(this FeedPosition position) =>
-        new() { ClusterIdentity = position.History, Term = position.Term.Value, Index = position.Index.Value };
+        new() { ClusterIdentity = position.History.Value, Term = position.Term.Value, Index = position.Index.Value };
 
     public static FeedPosition ToFeedPosition(this Position position) =>
-        new(position.ClusterIdentity, new Term(position.Term), new LogIndex(position.Index));
+        new(new ClusterIdentity(position.ClusterIdentity), new Term(position.Term), new LogIndex(position.Index));
 }

@@ -63,7 +63,8 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
     public static TcpTransport Start(TcpTransportOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
-        var transport = new TcpTransport(options.Validate());
+        var loaded = options with { Tls = options.Tls?.LoadOrThrow() };
+        var transport = new TcpTransport(loaded.Validate());
         transport.Open();
         return transport;
     }
@@ -192,7 +193,7 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
     /// <summary>Replaces the certificate of this node and the authorities that it trusts. May be called from any thread.</summary>
     /// <remarks>
     /// Within a second, the node opens a new connection to each peer. The old one stays in use until the peer has accepted the new
-    /// one. Connections with peers that are no longer trusted end. For files, use <see cref="TlsOptions.WatchPemFiles"/> instead.
+    /// one. Connections with peers that are no longer trusted end. For files, set <see cref="TlsOptions.CertificatePath"/> instead.
     /// </remarks>
     /// <param name="tlsOptions">The new certificates. Do not dispose of these or the previous ones while the transport runs.</param>
     /// <exception cref="ArgumentException">

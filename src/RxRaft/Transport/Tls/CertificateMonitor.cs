@@ -32,7 +32,7 @@ internal sealed class CertificateMonitor(
     {
         try
         {
-            Replace(next, expected: null);
+            Replace(next.LoadOrThrow(), expected: null);
         }
         catch (ArgumentException failure)
         {
@@ -60,11 +60,11 @@ internal sealed class CertificateMonitor(
     /// <param name="expected">If given, nothing happens unless these are still the current certificates.</param>
     private void Replace(TlsOptions next, TlsCredentials? expected)
     {
-        var certificate = NodeCertificate.DescribeCertificate(next.Certificate);
+        var certificate = NodeCertificate.DescribeCertificate(next.LoadedCertificate);
         if (string.Join("; ", findProblems(next)) is not "" and var problems)
             throw new ArgumentException(
                 problems.Contains(certificate, StringComparison.Ordinal) ? problems : $"{problems}. The certificate is {certificate}");
-        if (NodeCertificate.FindDateProblem(next.Certificate, Now).Case is string invalid)
+        if (NodeCertificate.FindDateProblem(next.LoadedCertificate, Now).Case is string invalid)
             throw new ArgumentException($"The certificate {invalid}");
 
         var renewed = new TlsCredentials(next, Now);
@@ -94,12 +94,7 @@ internal sealed class CertificateMonitor(
         if (isBeingWritten) return;
 
         // Rejected files are tried again each time: a certificate from an issuer whose clock is ahead becomes valid without a change.
-        if (files != loaded)
-        {
-            var (revocation, minimum) = (current.Options.RevocationMode, current.Options.MinimumVersion);
-            Replace(files.Parse() with { WatchedFiles = files, RevocationMode = revocation, MinimumVersion = minimum }, current);
-        }
-
+        if (files != loaded) Replace(current.Options.WithFiles(files), current);
         SetFileProblem(null);
     }
 

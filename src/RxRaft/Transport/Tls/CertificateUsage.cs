@@ -47,7 +47,7 @@ internal sealed record CertificateUsage(string Name, string Oid, string Purpose)
     }
 
     private static string DescribeUnusable(TlsOptions tls, string problem) =>
-        $"The certificate {NodeCertificate.DescribeCertificate(tls.Certificate)} is unusable: {problem}";
+        $"The certificate {NodeCertificate.DescribeCertificate(tls.LoadedCertificate)} is unusable: {problem}";
 
     /// <summary>Lets the certificate shake hands with itself, because only the TLS library knows which keys it accepts.</summary>
     /// <remarks>It uses any version that the system has. That says nothing about a client, which may have more than a server.</remarks>
@@ -59,7 +59,7 @@ internal sealed record CertificateUsage(string Name, string Oid, string Purpose)
         using SslStream client = new(new PipeEnd(down.Reader, up.Writer)), server = new(new PipeEnd(up.Reader, down.Writer));
         try
         {
-            var context = SslStreamCertificateContext.Create(tls.Certificate, tls.IntermediateCertificates, offline: true);
+            var context = SslStreamCertificateContext.Create(tls.LoadedCertificate, tls.IntermediateCertificates, offline: true);
             var sides = new[]
             {
                 server.AuthenticateAsServerAsync(new SslServerAuthenticationOptions
@@ -102,7 +102,7 @@ internal sealed record CertificateUsage(string Name, string Oid, string Purpose)
         using var chain = new X509Chain { ChainPolicy = tls.CreateOfflineChainPolicy() };
         chain.ChainPolicy.ExtraStore.AddRange(tls.IntermediateCertificates);
         chain.ChainPolicy.ApplicationPolicy.Add(new(Oid));
-        return chain.Build(tls.Certificate) ? null : DescribeMissing(chain);
+        return chain.Build(tls.LoadedCertificate) ? null : DescribeMissing(chain);
     }
 
     /// <summary>One end of a connection in memory. It has only asynchronous operations.</summary>

@@ -20,7 +20,7 @@ internal sealed class TlsAuthenticator(TlsOptions options, ClusterName cluster, 
 
     /// <summary>The likely reason if the peer closes the connection during the handshake. The exact one is in the peer's log.</summary>
     public string LikelyDisconnectReason =>
-        NodeCertificate.FindDateProblem(credentials.Options.Certificate, clock.GetUtcNow()).Case is string problem
+        NodeCertificate.FindDateProblem(credentials.Options.LoadedCertificate, clock.GetUtcNow()).Case is string problem
             ? $"this node's certificate {problem}"
             : $"it may not trust this node's certificate {OwnCertificate}, or may expect another node";
 
@@ -28,7 +28,7 @@ internal sealed class TlsAuthenticator(TlsOptions options, ClusterName cluster, 
         "The TLS handshake failed; the peer may run without TLS, or share no TLS version or cipher suite with this side "
         + $"({nameof(TlsOptions.MinimumVersion)} is {credentials.Options.MinimumVersion} here)";
 
-    private string OwnCertificate => NodeCertificate.DescribeCertificate(credentials.Options.Certificate);
+    private string OwnCertificate => NodeCertificate.DescribeCertificate(credentials.Options.LoadedCertificate);
 
     /// <summary>Authenticates an outbound connection.</summary>
     /// <exception cref="ConnectionRejectedException">The peer has no valid certificate.</exception>

@@ -10,8 +10,8 @@ internal sealed class TlsCredentials
     public TlsCredentials(TlsOptions options, DateTimeOffset now)
     {
         Options  = options;
-        Context  = SslStreamCertificateContext.Create(options.Certificate, options.IntermediateCertificates, offline: true);
-        OwnChain = Verify(options.Certificate, options.IntermediateCertificates, now);
+        Context  = SslStreamCertificateContext.Create(options.LoadedCertificate, options.IntermediateCertificates, offline: true);
+        OwnChain = Verify(options.LoadedCertificate, options.IntermediateCertificates, now);
     }
 
     public TlsOptions Options { get; }

@@ -60,7 +60,7 @@ public sealed class ExceptionSafeLoggerTests
 
     private sealed class FailsOnce(ServiceState state) : ILeaderService
     {
-        public Task ExecuteAsync(Leadership leadership, CancellationToken leadershipLost)
+        public Task ExecuteAsync(long fencingToken, CancellationToken leadershipLost)
         {
             if (++state.Runs == 1) throw new InvalidOperationException("once");
             state.HasRunAgain.TrySetResult();

@@ -70,7 +70,7 @@ public sealed class ClientCallTests
         world.HasBadInput = true;
         var (client, nodes) = ScriptedNode.StartGroup(world);
         var (node, sessions, identities) = (nodes[0], 0UL, new List<ulong>());
-        client.Remote.CheckClusterIdentity = identities.Add;
+        client.Remote.CheckClusterIdentity = identity => identities.Add(identity.Value);
         node.Answer = request => request.OpenSession is null
             ? null
             : new() { Session = new() { Id = ++sessions, ClusterIdentity = ScriptedNode.Identity, LifetimeMs = 4_000 } };

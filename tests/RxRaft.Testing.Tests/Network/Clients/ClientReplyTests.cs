@@ -49,7 +49,7 @@ public sealed class ClientReplyTests
         world.Check(failure.Says("has not answered") && !failure.Says("10.0.0"), "A timeout names no former cause");
 
         var foreign = new IOException("The identity is meant to be wrong");
-        remote.CheckClusterIdentity = identity => throw (identity == ScriptedNode.Identity ? foreign : new());
+        remote.CheckClusterIdentity = identity => throw (identity.Value == ScriptedNode.Identity ? foreign : new());
         world.Check(Ask(remote.ReadStateAsync(), ScriptedNode.CreateValue(1)) == foreign, "A check of the identity fails a call");
         node.Answer = request => request.Subscribe is null ? ScriptedNode.CreateValue(1) : FeedReplies.CreateMark(1);
         var (values, feed) = (remote.States.Record(), remote.ObserveChanges().Record());

@@ -5,7 +5,7 @@ namespace RxRaft.Verification.Network;
 /// <summary>The messages of a feed that a <see cref="ScriptedNode"/> sends.</summary>
 internal static class FeedReplies
 {
-    public static readonly FeedPosition Start = new(ScriptedNode.Identity, new Term(3), new LogIndex(5));
+    public static readonly FeedPosition Start = new(new(ScriptedNode.Identity), new Term(3), new LogIndex(5));
 
     public static Reply CreateMark(ulong index) => new()
     {

@@ -44,9 +44,9 @@ public sealed class BoundTests
         world.Check(Outcomes.Throws<SocketException>(() => TcpTransport.Start(taken)) && process.Tls.IsDisposed, "A failure frees all");
         _ = transport.DisposeAsync().AsTask();
 
-        var client = new RemoteClientOptions { Cluster = World.ClusterName, Addresses = ["localhost:1"], Network = process };
+        var client = new RaftClientOptions { Cluster = World.ClusterName, Addresses = ["localhost:1"], Network = process };
         Check(100 * Millisecond, 60_000 * Millisecond, value => Connects(client with { SilenceTimeout = new(value) }));
-        RemoteClientOptions[] wrongClients =
+        RaftClientOptions[] wrongClients =
         [
             client with { Cluster = "" }, client with { RequestTimeout = TimeSpan.Zero }, client with { Tls = new(null!, []) },
             client with { Addresses = ["localhost:1", null!] },
@@ -62,7 +62,7 @@ public sealed class BoundTests
         static bool Starts(TcpTransportOptions options) =>
             !Outcomes.Throws<ArgumentException>(() => TcpTransport.Start(options).DisposeAsync().AsTask());
 
-        static bool Connects(RemoteClientOptions options) =>
+        static bool Connects(RaftClientOptions options) =>
             !Outcomes.Throws<ArgumentException>(() => RemoteClient.Connect(options, Counter.Plain).DisposeAsync().AsTask());
     });
 

@@ -62,7 +62,7 @@ public sealed class CertificateTests
         world.Run(300);
         world.Check(a.Opened + impostor.Opened == 0 && a.CountRejected(Cause.WrongCertificate) > 0, "A certificate must name its node");
         world.Check(world.Tap.CountFrames(a, Proto.Kind.Hello) == 0, "An impostor gets no Hello");
-        world.Check(client.Changes is [{ Problem: not null }] && client.Attempts.Count > 1, "A client checks the name of a node");
+        world.Check(client.Changes is [{ IsConnected: false }] && client.Attempts.Count > 1, "A client checks the name of a node");
     });
 
     [Fact]
@@ -72,7 +72,7 @@ public sealed class CertificateTests
         var server = new Peer(world, 5, []);
         var nameless = new Line(new(world, 9), server).Send([22, .. BitConverter.GetBytes((long)SimulatedTls.Nameless)]);
         nameless.IsReading = false;
-        nameless.SendFirst(Proto.Kind.Hello, Client.NodeLink.CreateHello(new(World.ClusterName), ClientVersion.Unknown));
+        nameless.SendFirst(Proto.Kind.Hello, NodeLink.CreateHello(new(World.ClusterName), ClientVersion.Unknown));
         world.Await(() => server.CountRejected(Cause.WrongCertificate) == 1, world.Plan.Connect, "A certificate must name its client");
     });
 }

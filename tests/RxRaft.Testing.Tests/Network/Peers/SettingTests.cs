@@ -19,7 +19,7 @@ public sealed class SettingTests
         };
         var host = new Host(world, 1);
         var node = new TcpTransportOptions(new(World.ClusterName), new(1), host.Address) { Network = host.Process, AllowPlaintext = true };
-        var client = new RemoteClientOptions { Cluster = World.ClusterName, Addresses = ["localhost:1"], Network = host.Process };
+        var client = new RaftClientOptions { Cluster = World.ClusterName, Addresses = ["localhost:1"], Network = host.Process };
         world.Check(documented.ToOptions() == new TcpConnectionOptions(), "Defaults are as documented");
         world.Check(node is { MaxQueuedBytes: 16 << 20, MaxConcurrentHandshakes: 64, MaxClients: 1_000 }, "Defaults are as documented");
         world.Check(client is { SilenceTimeout.TotalSeconds: 2, RequestTimeout.TotalSeconds: 10 }, "Defaults are as documented");
@@ -30,7 +30,7 @@ public sealed class SettingTests
             node with { FrameTimeout = default }, node with { MinReconnectDelay = TimeSpan.FromSeconds(2) },
             node with { NodeId = default }, node with { Listen = World.GetAddress(2) },
         ];
-        RemoteClientOptions[] wrongClients =
+        RaftClientOptions[] wrongClients =
             [client with { Addresses = [] }, client with { Addresses = ["10.0.0.1:1"] }, client with { SilenceTimeout = default }];
         world.HasBadInput = true;
         world.Check(wrongNodes.All(wrong => Try(() => TcpTransport.Start(wrong)).IsFail()), "Wrong options are refused");

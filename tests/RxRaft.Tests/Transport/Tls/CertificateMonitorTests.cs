@@ -20,7 +20,7 @@ public sealed class CertificateMonitorTests : IDisposable
     public CertificateMonitorTests()
     {
         Save(first);
-        var watched = TlsOptions.WatchPemFiles(GetPath("crt"), GetPath("key"), GetPath("ca"));
+        var watched = new TlsOptions().WithFiles(PemFiles.Read(GetPath("crt"), GetPath("key"), GetPath("ca")));
         tls     = new(watched with { RevocationMode = X509RevocationMode.Offline }, TestClusterId, clock);
         monitor = new(clock, tls, next => next.FindProblems(TestClusterId, S1), events.Add)
         {
@@ -191,10 +191,10 @@ public sealed class CertificateMonitorTests : IDisposable
         Assert.Matches("^The certificate CN=ours .* expires soon", events.OfType<TransportEvent.CertificateProblem>().Single().Detail);
     }
 
-    private static string ExportKey(TlsOptions options) => options.Certificate.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem();
+    private static string ExportKey(TlsOptions options) => options.LoadedCertificate.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem();
 
     private void AssertUses(TlsOptions options) =>
-        Assert.Equal(options.Certificate.Thumbprint, tls.Credentials.Options.Certificate.Thumbprint);
+        Assert.Equal(options.LoadedCertificate.Thumbprint, tls.Credentials.Options.LoadedCertificate.Thumbprint);
 
     private void Check()
     {
@@ -206,7 +206,7 @@ public sealed class CertificateMonitorTests : IDisposable
     private void Save(TlsOptions options, string folder = ".")
     {
         Directory.CreateDirectory(GetPath(folder));
-        File.WriteAllText(GetPath($"{folder}/crt"), options.Certificate.ExportCertificatePem());
+        File.WriteAllText(GetPath($"{folder}/crt"), options.LoadedCertificate.ExportCertificatePem());
         File.WriteAllText(GetPath($"{folder}/key"), ExportKey(options));
         File.WriteAllText(GetPath($"{folder}/ca"), options.CertificateAuthorities.ExportCertificatePems());
     }

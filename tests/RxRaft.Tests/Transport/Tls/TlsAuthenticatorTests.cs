@@ -61,8 +61,8 @@ public sealed class TlsAuthenticatorTests
 
         client.Transport.AddPeer(defect == "other node" ? S3 : server.Transport.NodeId, server.Transport.LocalEndPoint);
 
-        var (from, to) = (options.Certificate.NotBefore.ToUniversalTime(), options.Certificate.NotAfter.ToUniversalTime());
-        var name = $"CN=S2 (issuer {options.Certificate.Issuer}, valid from {from:u} to {to:u})";
+        var (from, to) = (options.LoadedCertificate.NotBefore.ToUniversalTime(), options.LoadedCertificate.NotAfter.ToUniversalTime());
+        var name = $"CN=S2 (issuer {options.LoadedCertificate.Issuer}, valid from {from:u} to {to:u})";
         await client.WaitForEvent<TransportEvent.ConnectFailed>(failed => failed.Detail.Contains(name, StringComparison.Ordinal));
         await server.WaitForEvent<TransportEvent.Rejected>(rejected => rejected.Detail.Contains(name, StringComparison.Ordinal));
     }
@@ -79,7 +79,7 @@ public sealed class TlsAuthenticatorTests
 
         using var client = await RawClient.Connect(node1);
         using var stream = CreateClientStream(client);
-        await stream.AuthenticateAsClientAsync("x", [CreateTlsOptions(S3).Certificate], checkCertificateRevocation: false);
+        await stream.AuthenticateAsClientAsync("x", [CreateTlsOptions(S3).LoadedCertificate], checkCertificateRevocation: false);
         await stream.WriteAsync(RawClient.EncodeHello());                   // claims to be S2, with the certificate of S3
         var rejected = await node1.WaitForEvent<TransportEvent.Rejected>(
             rejected => rejected.Reason == ConnectionRejectionReason.WrongCertificate);
@@ -122,7 +122,7 @@ public sealed class TlsAuthenticatorTests
     public async Task Transport_starts_only_with_a_certificate_of_its_own_node()
     {
         var failure = Assert.Throws<ArgumentException>(() => StartNode(S1, CreateTlsOptions(S2)));
-        Assert.Equal("Tls.Certificate (CN=S2) does not name S1: it must contain rxraft://Test/1 or node-1.Test.rxraft", failure.Message);
+        Assert.Equal("Tls.LoadedCertificate (CN=S2) does not name S1: it must contain rxraft://Test/1 or node-1.Test.rxraft", failure.Message);
 
         await using var node = StartNode(S1);
         Assert.True(node.Transport.IsKnownNode(S1));
@@ -175,7 +175,7 @@ public sealed class TlsAuthenticatorTests
     private static TlsOptions SaveAndLoadPemFiles(string directory, NodeId node)
     {
         string GetPath(string name) => Path.Combine(directory, name);
-        var certificate = CreateTlsOptions(node).Certificate;
+        var certificate = CreateTlsOptions(node).LoadedCertificate;
         File.WriteAllText(GetPath($"{node}.pem"), certificate.ExportCertificatePem());
         File.WriteAllText(GetPath($"{node}.key"), certificate.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem());
         File.WriteAllText(GetPath("authority.pem"), TrustedAuthority.ExportCertificatePem());

@@ -81,7 +81,7 @@ public sealed class TlsPolicyTests
         await stream.AuthenticateAsClientAsync(new SslClientAuthenticationOptions
         {
             TargetHost = "",
-            ClientCertificateContext = SslStreamCertificateContext.Create(CreateTlsOptions(S2).Certificate, null, offline: true),
+            ClientCertificateContext = SslStreamCertificateContext.Create(CreateTlsOptions(S2).LoadedCertificate, null, offline: true),
             EnabledSslProtocols = versions,
             CipherSuitesPolicy = suites,
             RemoteCertificateValidationCallback = (_, certificate, _, _) => certificate is not null,

@@ -1,6 +1,7 @@
 using System.Collections.Generic;
 using System.IO;
 using System.Linq;
+using System.Threading;
 using System.Threading.Tasks;
 
 namespace RxRaft.Verification.Network;
@@ -8,7 +9,7 @@ namespace RxRaft.Verification.Network;
 /// <summary>A process with a shipped remote client.</summary>
 internal abstract class ClientHost(World world, int number) : Host(world, number)
 {
-    public List<ConnectionChange> Changes { get; } = [];
+    public List<ConnectionStatus> Changes { get; } = [];
 
     public List<string> CertificateProblems { get; } = [];
 
@@ -19,14 +20,14 @@ internal abstract class ClientHost(World world, int number) : Host(world, number
 
     protected abstract ValueTask DisposeClient();
 
-    protected RemoteClientOptions CreateOptions(int[] hosts, double? timeout) => new()
+    protected RaftClientOptions CreateOptions(int[] hosts, double? timeout) => new()
     {
         Cluster = World.ClusterName,
         Addresses = [.. hosts.Select(host => $"{World.GetAddress(host)}")],
         AllowPlaintext = true,
         Network = Process,
         SilenceTimeout = TimeSpan.FromMilliseconds(World.Plan.Silence),
-        RequestTimeout = timeout is { } limit ? TimeSpan.FromMilliseconds(limit) : null,
+        RequestTimeout = timeout is { } limit ? TimeSpan.FromMilliseconds(limit) : Timeout.InfiniteTimeSpan,
         OnCertificateProblem = CertificateProblems.Add,
         OnConnectionChanged = change =>
         {
@@ -46,7 +47,7 @@ internal sealed class CounterClient : ClientHost
     public RemoteClient<Padded, Padded, Padded> Remote { get; }
 
     /// <summary>0 if it has none.</summary>
-    public int Node => (int)(Remote.CurrentNode?.Value ?? 0);
+    public int Node => (int)Remote.CurrentNode.IfNone(default(NodeId)).Value;
 
     public Task<Padded> Propose(int padding = 0) => Remote.ProposeAsync(new(World.NextNumber(), padding));
 

@@ -14,7 +14,7 @@ internal sealed class OutboxCheck(SeededRandom random, Action<string> fail)
 {
     public const string Property = "Outbox";
 
-    private readonly OutboxSettings settings = new()
+    private readonly OutboxOptions settings = new()
     {
         Concurrency = 1 + random.NextInt(6),
         ReceiverConcurrency = 3,
@@ -54,9 +54,9 @@ internal sealed class OutboxCheck(SeededRandom random, Action<string> fail)
             var node = cluster.GetNode<JobState, JobCommand, bool>(started.Node);
             var runner = new OutboxRunner<JobState, JobCommand, bool, int>(
                 node, state => state.Jobs, key => new(JobAction.RemoveJob, Text: key),
-                (item, term, cancelled) => Handle(cluster, node, item, term, cancelled), settings,
+                (item, token, cancelled) => Handle(cluster, node, item, Term.FromFencingToken(token), cancelled), settings,
                 new(node.Runtime.Report, drainTimeout: settings.Timeout), (_, _, _) => { });
-            _ = node.RunWhileLeaderAsync(runner.RunAsync);
+            _ = node.RunWhileLeaderAsync((token, lost) => runner.RunAsync(Term.FromFencingToken(token), lost));
         });
     }
 

@@ -1,50 +1,52 @@
 using System.Collections.Generic;
+using System.Threading;
 
 namespace RxRaft;
 
 /// <summary>Where a <see cref="RemoteClient{TState, TCommand, TResult}"/> finds its cluster, and how long it waits.</summary>
-/// <remarks>To read options from a configuration, with files for TLS and a check of all names, use <c>AddRaftClient</c>.</remarks>
-public sealed record RemoteClientOptions
+/// <remarks>For <c>AddRaftClient</c> and <c>RemoteClient.Connect</c>. A client reads them once, when it is created.</remarks>
+public sealed record RaftClientOptions
 {
-    internal static readonly TimeSpan DefaultSilenceTimeout = TimeSpan.FromSeconds(2);
-
-    /// <summary>The name of the cluster.</summary>
-    public required string Cluster { get; init; }
+    /// <summary>The name of the cluster. Required.</summary>
+    public string Cluster { get; set; } = "";
 
     /// <summary>
     /// Addresses of nodes, as host:port: those that the nodes use among themselves, or relays to them. One running node is enough,
     /// because the client learns the others from it. Names are resolved again for new connections, and all their addresses are tried.
     /// The client keeps to the cluster that most of them lead to at its start. It waits up to 1 s for a majority of them.
     /// </summary>
-    public required IReadOnlyList<string> Addresses { get; init; }
+    public IList<string> Addresses { get; set; } = [];
 
     /// <summary>
     /// The client's certificate and the cluster's authorities, if the nodes use TLS. The certificate has the URI
-    /// <c>rxraft://cluster/client</c> or the DNS name <c>client.cluster.rxraft</c>, or is that of a node. With
-    /// <see cref="TlsOptions.WatchPemFiles"/>, new connections use changed files after about 2 s, unless a handshake would fail with them.
+    /// <c>rxraft://cluster/client</c> or the DNS name <c>client.cluster.rxraft</c>, or is that of a node. <c>rxraft certs --client</c>
+    /// creates one. New connections use changed files after about 2 s, unless a handshake would fail with them.
     /// </summary>
-    public TlsOptions? Tls { get; init; }
+    public TlsOptions? Tls { get; set; }
 
     /// <summary>Whether addresses other than loopback are used without TLS. Default: no.</summary>
-    public bool AllowPlaintext { get; init; }
+    public bool AllowPlaintext { get; set; }
 
-    /// <summary>The time for a command or a read, with all its retries. Above 0, or null for no limit. Default: 10 s.</summary>
-    public TimeSpan? RequestTimeout { get; init; } = RequestTimeouts.Default;
+    /// <summary>
+    /// The time for a command or a read, with all its retries. Above 0 and at most one day, or <see cref="Timeout.InfiniteTimeSpan"/>
+    /// (<c>-00:00:00.001</c>) for no limit. Default: 10 s.
+    /// </summary>
+    public TimeSpan RequestTimeout { get; set; } = RequestTimeouts.Default;
 
     /// <summary>
     /// A connection on which nothing arrives for this time after a request or a ping is replaced. An idle client pings the leader after
     /// at most twice this time. A feed moves to another node when a mark is late by this time. 100 ms to 1 min. Default: 2 s.
     /// </summary>
-    public TimeSpan SilenceTimeout { get; init; } = DefaultSilenceTimeout;
+    public TimeSpan SilenceTimeout { get; set; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>Called on another thread when a connection opens, ends or fails for a new reason. Exceptions are ignored.</summary>
-    public Action<ConnectionChange>? OnConnectionChanged { get; init; }
+    /// <summary>For a host's log. Called on another thread when a connection opens, ends or fails for a new reason.</summary>
+    internal Action<ConnectionStatus>? OnConnectionChanged { get; init; }
 
     /// <summary>
     /// Called on another thread when changed certificate files cannot be used (once), and when the certificate or one of its authorities
-    /// expires soon or is not valid (daily). The text says what to do. Exceptions are ignored.
+    /// expires soon or is not valid (daily). A host logs the text, which says what to do.
     /// </summary>
-    public Action<string>? OnCertificateProblem { get; init; }
+    internal Action<string>? OnCertificateProblem { get; init; }
 
     /// <summary>Gets the name of a stream, and the exception of its observer. A host logs them.</summary>
     internal Action<string, Exception> OnObserverFailed { get; init; } = ObserverGuard.WriteToStandardError;
@@ -54,6 +56,22 @@ public sealed record RemoteClientOptions
 
     /// <exception cref="ArgumentException">The name is invalid.</exception>
     internal ClusterName ClusterName => new(Cluster);
+
+    /// <summary>Unknown names and ambiguous values in the configuration section.</summary>
+    internal Seq<string> BindingProblems { get; set; } = [];
+
+    /// <summary>Returns a copy with loaded certificates, or a sentence for each option that is wrong.</summary>
+    internal Validation<string, RaftClientOptions> Resolve()
+    {
+        if (!BindingProblems.IsEmpty) return Fail<string, RaftClientOptions>(BindingProblems);
+
+        var loaded = Tls is null ? Success<string, RaftClientOptions>(Copy()) : Tls.Load().Map(tls => Copy() with { Tls = tls });
+        return loaded.Bind(options => toSeq(options.FindProblems()).Strict() is { IsEmpty: false } problems
+            ? Fail<string, RaftClientOptions>(problems)
+            : loaded);
+    }
+
+    internal RaftClientOptions Copy() => this with { Addresses = [.. Addresses ?? []] };
 
     /// <summary>Returns a sentence for each option that is wrong.</summary>
     internal IEnumerable<string> FindProblems()
@@ -70,9 +88,9 @@ public sealed record RemoteClientOptions
 
     internal Seq<string> FindTlsProblems(TlsOptions tls) =>
         tls is not { Certificate.HasPrivateKey: true, CertificateAuthorities.Count: > 0 }
-            ? Prelude.Seq1($"{nameof(Tls)} needs a certificate with its private key, and at least one authority")
+            ? Seq1($"{nameof(Tls)} needs a certificate with its private key, and at least one authority")
         : FindClusterProblem() is null && NodeCertificate.FindClientProblem(tls.Certificate, ClusterName) is { } problem
-            ? Prelude.Seq1(problem)
+            ? Seq1(problem)
         : CertificateUsage.FindProblem(tls, CertificateUsage.Client).ToSeq();
 
     internal TlsSetup TlsSetup => new(Tls, ClusterName, "client") { FindProblems = FindTlsProblems };
@@ -84,8 +102,3 @@ public sealed record RemoteClientOptions
     private string? FindClusterProblem() =>
         ClusterName.FindProblem(Cluster ?? "").Case is string problem ? $"{nameof(Cluster)} is '{Cluster}': {problem}" : null;
 }
-
-/// <summary>The new condition of the connection to a node.</summary>
-/// <param name="Address">The address, as host:port.</param>
-/// <param name="Problem">Why there is no connection, in English; null if it has just opened.</param>
-public sealed record ConnectionChange(string Address, string? Problem);
