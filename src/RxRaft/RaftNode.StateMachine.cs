@@ -16,6 +16,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
     private readonly RaftClient<TCommand, TResult> client, internalClient;
     private readonly CommandStreams<TCommand, TResult> streams;
     private readonly Subject<(LogIndex Index, TState State)> states = new();
+    private readonly LocalQueries<TState, TCommand, TResult> localQueries;
     private readonly KeyLimit keyLimit;
 
     internal RaftNode(NodeStateMachines machines, string part, IStateMachine<TState, TCommand, TResult> stateMachine)
@@ -30,6 +31,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
         internalClient = new(CreateChannel(runtime.Clients.Internal));
         streams = new(channel, MeasureAttempt);
         Queries = new(Id);
+        localQueries = new(Queries);
         Feed = new(stateMachine, runtime.View, runtime.Clients.Internal, runtime.Threads.Timers, runtime.Threads.Observers);
         runtime.Observers.EndWithNode(Feed.OnStopped);
         var sampled = AddChecks(stateMachine, runtime);
@@ -52,7 +54,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
     /// <inheritdoc/>
     public IObservable<(LogIndex Index, TState State)> States => Runtime.Observers.Guard(ObserveCurrentStates());
 
-    bool IStreamContext.CanBlock => Runtime.Threads is ThreadPolicy;
+    bool IStreamContext.CanBlock => Runtime.Threads.Observers.IsConcurrent;
 
     /// <summary>The latest state at once, and later ones, whether or not the node is current. For the outbox.</summary>
     internal IObservable<(LogIndex Index, TState State)> LocalStates => Runtime.Observers.Guard(Feed.States);
@@ -67,7 +69,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
 
     private protected override bool OwnsNode => Part == PartLevel.Main;
 
-    internal LocalQueries<TState, TCommand, TResult> Queries { get; }
+    internal QueryTable<TState, TCommand, TResult> Queries { get; }
 
     internal NodeFeed<TState, TCommand, TResult> Feed { get; }
 
@@ -185,7 +187,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
     public Task<T> ReadAsync<TArgument, T>(
         RaftQuery<TState, TArgument, T> query, TArgument argument, CancellationToken cancellationToken = default)
     {
-        return DropIndexAsync(Queries.ReadAsync(query, argument, () => ReadAsync(_ => LatestState, cancellationToken)));
+        return DropIndexAsync(localQueries.ReadAsync(query, argument, () => ReadAsync(_ => LatestState, cancellationToken)));
 
         static async Task<T> DropIndexAsync(Task<(LogIndex Index, T Result)> read) => (await read.ContinueInline()).Result;
     }
@@ -196,11 +198,11 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
     /// <inheritdoc/>
     public Task<(LogIndex Index, T Result)> ReadStaleAsync<TArgument, T>(
         RaftQuery<TState, TArgument, T> query, TArgument argument, CancellationToken cancellationToken = default) =>
-        Queries.ReadAsync(query, argument, () => Runtime.Clients.Repeat(_ => Task.FromResult(TryReadStale()), cancellationToken));
+        localQueries.ReadAsync(query, argument, () => Runtime.Clients.Repeat(_ => Task.FromResult(TryReadStale()), cancellationToken));
 
     /// <inheritdoc/>
     public IObservable<(LogIndex Index, T Result)> Observe<TArgument, T>(RaftQuery<TState, TArgument, T> query, TArgument argument) =>
-        Runtime.Observers.Guard(Queries.Observe(query, argument, ObserveCurrentStates()));
+        Runtime.Observers.Guard(localQueries.Observe(query, argument, ObserveCurrentStates()));
 
     /// <summary>Returns the latest state of this node at once, also without a quorum. <b>It may be arbitrarily old.</b></summary>
     /// <returns>The state, and the index of the entry applied last. Of two states from any nodes, the higher index is the newer.</returns>
@@ -239,25 +241,27 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
     /// If it falls behind by more than <see cref="Limits.MaxFeedCommands"/> or <see cref="Limits.MaxFeedBytes"/>, it gets a reset.
     /// </remarks>
     public IObservable<FeedItem<TState, TCommand, TResult>> ObserveChanges(FeedPosition? after = null, bool allowReset = true) =>
-        Runtime.Observers.Guard(LocalSubscription<TState, TCommand, TResult>.Observe(Feed, after, allowReset));
+        Runtime.Observers.Guard(LocalSubscription<TState, TCommand, TResult>.Observe(Feed, after, allowReset, bindFilter: null));
 
     /// <inheritdoc/>
     /// <remarks>The subscription begins with the first <c>MoveNextAsync</c>. The loop runs outside the node, and may block.</remarks>
     public IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> ReadChangesAsync(
         FeedPosition? after = null, bool allowReset = true, CancellationToken cancellationToken = default) =>
-        LocalSubscription<TState, TCommand, TResult>.Enumerate(Feed, after, allowReset, cancellationToken);
+        LocalSubscription<TState, TCommand, TResult>.Enumerate(Feed, after, allowReset, bindFilter: null, cancellationToken);
 
     /// <inheritdoc/>
     public IObservable<FeedItem<TState, TCommand, TResult>> ObserveChanges<TArgument>(
         FeedFilter<TState, TCommand, TResult, TArgument> filter, TArgument argument, FeedPosition? after = null,
         bool allowReset = true) =>
-        Runtime.Observers.Guard(Queries.Filter(filter, argument, ObserveChanges(after, allowReset)));
+        Runtime.Observers.Guard(
+            LocalSubscription<TState, TCommand, TResult>.Observe(Feed, after, allowReset, localQueries.Prepare(filter, argument)));
 
     /// <inheritdoc/>
     public IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> ReadChangesAsync<TArgument>(
         FeedFilter<TState, TCommand, TResult, TArgument> filter, TArgument argument, FeedPosition? after = null, bool allowReset = true,
         CancellationToken cancellationToken = default) =>
-        Queries.Filter(filter, argument, ReadChangesAsync(after, allowReset, cancellationToken));
+        LocalSubscription<TState, TCommand, TResult>.Enumerate(
+            Feed, after, allowReset, localQueries.Prepare(filter, argument), cancellationToken);
 
     /// <inheritdoc/>
     public IAsyncEnumerable<TResult> ProposeResumable(string name, Func<long, IAsyncEnumerable<TCommand>> getRemaining) =>

@@ -8,31 +8,32 @@ using System.Threading.Tasks;
 
 namespace RxRaft;
 
-/// <summary>Turns the pages of a cursor into items, for a subscriber in the process of the node.</summary>
+/// <summary>Turns what a reader finds into items, for a subscriber in the process of the node.</summary>
 internal sealed class LocalSubscription<TState, TCommand, TResult> : IDisposable
 {
-    private readonly FeedCursor<TState, TCommand, TResult> cursor;
+    private readonly FeedReader<TState, TCommand, TResult> reader;
     private readonly NodeFeed<TState, TCommand, TResult> feed;
     private readonly bool allowReset;
-    private FeedPage<TState, TCommand, TResult>? page;
-    private int nextCommand;
     private volatile bool isDisposed;
 
-    private LocalSubscription(NodeFeed<TState, TCommand, TResult> feed, FeedPosition? after, bool allowReset)
+    private LocalSubscription(
+        NodeFeed<TState, TCommand, TResult> feed, FeedPosition? after, bool allowReset,
+        Func<BoundFilter<TState, TCommand, TResult>>? bindFilter)
     {
-        cursor = new(feed, after);
+        reader = new(feed, after, bindFilter?.Invoke());
         this.feed = feed;
         this.allowReset = allowReset;
     }
 
     /// <summary>The observers must not throw: see <see cref="ObserverGuard"/>.</summary>
     public static IObservable<FeedItem<TState, TCommand, TResult>> Observe(
-        NodeFeed<TState, TCommand, TResult> feed, FeedPosition? after, bool allowReset) =>
+        NodeFeed<TState, TCommand, TResult> feed, FeedPosition? after, bool allowReset,
+        Func<BoundFilter<TState, TCommand, TResult>>? bindFilter) =>
         Observable.Create<FeedItem<TState, TCommand, TResult>>(observer =>
         {
             try
             {
-                var subscription = new LocalSubscription<TState, TCommand, TResult>(feed, after, allowReset);
+                var subscription = new LocalSubscription<TState, TCommand, TResult>(feed, after, allowReset, bindFilter);
                 feed.Observers.Run(() => subscription.Deliver(observer));
                 return subscription;
             }
@@ -45,24 +46,24 @@ internal sealed class LocalSubscription<TState, TCommand, TResult> : IDisposable
 
     public static async IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> Enumerate(
         NodeFeed<TState, TCommand, TResult> feed, FeedPosition? after, bool allowReset,
-        [EnumeratorCancellation] CancellationToken cancellationToken)
+        Func<BoundFilter<TState, TCommand, TResult>>? bindFilter, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        using var subscription = new LocalSubscription<TState, TCommand, TResult>(feed, after, allowReset);
+        using var subscription = new LocalSubscription<TState, TCommand, TResult>(feed, after, allowReset, bindFilter);
         while (true)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            if (subscription.ReadItem() is { } item)
+            if (subscription.TryRead(out var item))
             {
-                yield return item;
+                if (item is not null) yield return item;
                 continue;
             }
 
-            if (subscription.cursor.End is { Value: { } reason }) ExceptionDispatchInfo.Throw(reason);
-            if (subscription.cursor.End is not null) yield break;
+            if (subscription.reader.Cursor.End is { Value: { } reason }) ExceptionDispatchInfo.Throw(reason);
+            if (subscription.reader.Cursor.End is not null) yield break;
 
             var readable = new TaskCompletionSource();
             using var cancellation = cancellationToken.UnsafeRegister(_ => readable.TrySetResult(), state: null);
-            subscription.cursor.Wait(() => readable.TrySetResult());
+            subscription.reader.Cursor.Wait(() => readable.TrySetResult());
             await readable.Task.ContinueInline();
         }
     }
@@ -70,14 +71,15 @@ internal sealed class LocalSubscription<TState, TCommand, TResult> : IDisposable
     public void Dispose()
     {
         isDisposed = true;
-        cursor.Dispose();
+        reader.Dispose();
     }
 
     private void Deliver(IObserver<FeedItem<TState, TCommand, TResult>> observer)
     {
         try
         {
-            while (!isDisposed && ReadItem() is { } item) observer.OnNext(item);
+            while (!isDisposed && TryRead(out var item))
+                if (item is not null) observer.OnNext(item);
         }
         catch (Exception failure)
         {
@@ -87,27 +89,32 @@ internal sealed class LocalSubscription<TState, TCommand, TResult> : IDisposable
 
         if (isDisposed) return;
 
-        if (cursor.End is null) cursor.Wait(() => Deliver(observer));
-        else if (cursor.End.Value is { } reason) observer.OnError(reason);
+        if (reader.Cursor.End is null) reader.Cursor.Wait(() => Deliver(observer));
+        else if (reader.Cursor.End.Value is { } reason) observer.OnError(reason);
         else observer.OnCompleted();
     }
 
-    /// <returns>Null if the subscriber must wait.</returns>
-    private FeedItem<TState, TCommand, TResult>? ReadItem()
+    /// <param name="item">Null if there was only something that the subscriber does not get.</param>
+    /// <returns>False if the subscriber must wait.</returns>
+    private bool TryRead(out FeedItem<TState, TCommand, TResult>? item)
     {
-        while (page is null || nextCommand == page.Commands.Count)
+        var after = reader.Cursor.Position;
+        var page = reader.ReadPage();
+        item = page?.Item switch
         {
-            var after = cursor.Position;
-            var next = cursor.Read();
-            page = next?.Item is null ? next : null;        // a state must not stay in memory
-            nextCommand = 0;
-            if (next?.Item is FeedItem<TState, TCommand, TResult>.Reset { Cause: not ResetCause.Start } reset && !allowReset)
-                throw FeedItem<TState, TCommand, TResult>.Reset.CreateError(after, reset.Cause);
-            if (page is null) return next?.Item;
-        }
+            FeedItem<TState, TCommand, TResult>.Reset { Cause: not ResetCause.Start } reset when !allowReset =>
+                throw FeedItem<TState, TCommand, TResult>.Reset.CreateError(after, reset.Cause),
+            FeedItem<TState, TCommand, TResult>.Reset reset => reset with { State = reader.SelectState(reset.State) },
+            null when reader.HasCommand => TakeCommand(),
+            var mark => mark,
+        };
+        return page is not null;
+    }
 
-        var (index, bytes, result) = page.Commands[nextCommand++];
-        var position = page.Position with { Index = index };
-        return new FeedItem<TState, TCommand, TResult>.Applied(position, feed.Decode(position, bytes), result);
+    private FeedItem<TState, TCommand, TResult>.Applied? TakeCommand()
+    {
+        var next = reader.PeekCommand();
+        reader.TakeCommand();
+        return next is var (position, command) ? new(position, feed.Decode(position, command.Bytes), command.Result) : null;
     }
 }

@@ -55,6 +55,3 @@ internal interface IFeedFilter<TState, TCommand, TResult> : IFeedFilter
     /// <summary>Reads an argument.</summary>
     BoundFilter<TState, TCommand, TResult> Bind(ReadOnlyMemory<byte> argument);
 }
-
-/// <summary>A filter with its argument.</summary>
-internal sealed record BoundFilter<TState, TCommand, TResult>(Func<TState, TState> SelectState, Func<TCommand, TResult, bool> Includes);

@@ -1,8 +1,6 @@
 using System.Buffers;
 using System.Collections.Generic;
 using System.Reactive.Linq;
-using System.Runtime.CompilerServices;
-using System.Threading;
 using System.Threading.Tasks;
 
 namespace RxRaft;
@@ -12,28 +10,8 @@ namespace RxRaft;
 /// It finds them by name, and serializes arguments and results, as for a remote client. So a mistake shows at once, and not only when the
 /// caller moves to another process.
 /// </remarks>
-internal sealed class LocalQueries<TState, TCommand, TResult>(NodeId node)
+internal sealed class LocalQueries<TState, TCommand, TResult>(QueryTable<TState, TCommand, TResult> table)
 {
-    private volatile Func<RaftQuery, RaftQuery?> findOffered = query => query;
-
-    /// <summary>Accepts only these queries and filters from now on, and returns them by name.</summary>
-    /// <exception cref="ArgumentException">Two have one name, or one is for other types.</exception>
-    public Dictionary<string, RaftQuery> Offer(IEnumerable<RaftQuery> queries)
-    {
-        var byName = new Dictionary<string, RaftQuery>();
-        foreach (var query in queries)
-        {
-            if (!query.StateType.IsAssignableFrom(typeof(TState)))
-                throw new ArgumentException($"The query '{query.Name}' reads a {query.StateType}, but the state is a {typeof(TState)}");
-            if (query is IFeedFilter and not IFeedFilter<TState, TCommand, TResult>)
-                throw new ArgumentException($"The filter '{query.Name}' is for other types than those of the state machine");
-            if (!byName.TryAdd(query.Name, query)) throw new ArgumentException($"Two queries have the name '{query.Name}': rename one");
-        }
-
-        findOffered = query => byName.GetValueOrDefault(query.Name);
-        return byName;
-    }
-
     /// <summary>Runs a query on the state that a function reads.</summary>
     public Task<(LogIndex Index, T Result)> ReadAsync<TArgument, T>(
         RaftQuery<TState, TArgument, T> query, TArgument argument, Func<Task<(LogIndex Index, TState State)>> readState)
@@ -66,30 +44,13 @@ internal sealed class LocalQueries<TState, TCommand, TResult>(NodeId node)
         });
     }
 
-    /// <summary>Selects a part of a feed.</summary>
-    public IObservable<FeedItem<TState, TCommand, TResult>> Filter<TArgument>(
-        FeedFilter<TState, TCommand, TResult, TArgument> filter, TArgument argument, IObservable<FeedItem<TState, TCommand, TResult>> feed)
+    /// <summary>Serializes the argument of a filter now, and returns the function that binds it for each subscription.</summary>
+    public Func<BoundFilter<TState, TCommand, TResult>> Prepare<TArgument>(
+        FeedFilter<TState, TCommand, TResult, TArgument> filter, TArgument argument)
     {
         ArgumentNullException.ThrowIfNull(filter);
-        var bytes = Serialize(filter.ArgumentSerializer, argument);
-        return Observable.Defer(() => feed.Select(BindFilter(filter, bytes)).Where(item => item is not null).Select(item => item!));
-    }
-
-    /// <summary>Selects a part of a feed.</summary>
-    public IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> Filter<TArgument>(
-        FeedFilter<TState, TCommand, TResult, TArgument> filter, TArgument argument,
-        IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> feed)
-    {
-        ArgumentNullException.ThrowIfNull(filter);
-        return Enumerate(Serialize(filter.ArgumentSerializer, argument));
-
-        async IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> Enumerate(
-            ReadOnlyMemory<byte> bytes, [EnumeratorCancellation] CancellationToken cancellationToken = default)
-        {
-            var select = BindFilter(filter, bytes);
-            await foreach (var item in feed.WithCancellation(cancellationToken).ConfigureAwait(false))
-                if (select(item) is { } selected) yield return selected;
-        }
+        var call = new QueryCall(filter.Name, Serialize(filter.ArgumentSerializer, argument), filter);
+        return () => GetOrThrow(table.BindFilter(call));
     }
 
     private static ReadOnlyMemory<byte> Serialize<T>(ISerializer<T> serializer, T argument)
@@ -104,45 +65,18 @@ internal sealed class LocalQueries<TState, TCommand, TResult>(NodeId node)
         }
     }
 
-    private static RaftRequestException Reject(RejectionCause cause, string reason) => new(new RequestOutcome.Rejected(cause, reason));
+    private static T GetOrThrow<T>(Either<RequestOutcome.Rejected, T> bound) =>
+        bound.Match(value => value, rejected => throw new RaftRequestException(rejected));
 
     private Func<TState, ReadOnlyMemory<byte>> BindQuery(RaftQuery query, ReadOnlyMemory<byte> argument)
     {
-        var write = Bind(query, offered => offered.BindWriter(argument));
+        var write = GetOrThrow(table.BindQuery(new(query.Name, argument, query)));
         return state => Run(query, () =>
         {
             var buffer = new ArrayBufferWriter<byte>();
             write(state, buffer);
             return buffer.WrittenMemory;
         });
-    }
-
-    /// <returns>A function that returns null for a command that the subscriber does not get.</returns>
-    private Func<FeedItem<TState, TCommand, TResult>, FeedItem<TState, TCommand, TResult>?> BindFilter(
-        RaftQuery filter, ReadOnlyMemory<byte> argument)
-    {
-        var bound = Bind(filter, offered => (offered as IFeedFilter<TState, TCommand, TResult>)?.Bind(argument)
-            ?? throw new InvalidOperationException("It is not a filter"));
-        return item => Run(filter, () => item switch
-        {
-            FeedItem<TState, TCommand, TResult>.Reset reset => reset with { State = bound.SelectState(reset.State) },
-            FeedItem<TState, TCommand, TResult>.Applied applied when !bound.Includes(applied.Command, applied.Result) => null,
-            _ => item,
-        });
-    }
-
-    private T Bind<T>(RaftQuery query, Func<RaftQuery, T> bind)
-    {
-        var offered = findOffered(query) ?? throw Reject(
-            RejectionCause.InvalidRequest, $"{node} has no query '{query.Name}': pass it to ServeClients at every node");
-        try
-        {
-            return bind(offered);
-        }
-        catch (Exception failure)
-        {
-            throw Reject(RejectionCause.InvalidRequest, $"{node} cannot read the argument of the query '{query.Name}': {failure.Message}");
-        }
     }
 
     private T ReadResult<TArgument, T>(RaftQuery<TState, TArgument, T> query, ReadOnlyMemory<byte> bytes) =>
@@ -156,7 +90,7 @@ internal sealed class LocalQueries<TState, TCommand, TResult>(NodeId node)
         }
         catch (Exception failure)
         {
-            throw Reject(RejectionCause.QueryFailed, $"the query '{query.Name}' has failed at {node}: {failure.Message}");
+            throw new RaftRequestException(table.DescribeFailure(query.Name, failure));
         }
     }
 }

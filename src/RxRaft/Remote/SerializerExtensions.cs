@@ -34,18 +34,6 @@ internal static class SerializerExtensions
         return UnsafeByteOperations.UnsafeWrap(buffer.Complete());
     }
 
-    /// <summary>Reads an argument, and returns a function that serializes the result for a state and a MaxFrameBytes.</summary>
-    public static Func<object?, int, ByteString> Bind(this RaftQuery query, ReadOnlyMemory<byte> argument)
-    {
-        var write = query.BindWriter(argument);
-        return (state, maxFrameBytes) =>
-        {
-            var buffer = SerializationBuffer.Rent(maxFrameBytes);
-            write(state, buffer);
-            return UnsafeByteOperations.UnsafeWrap(buffer.Complete());
-        };
-    }
-
     /// <summary>Reads a result or a state that a node has sent, and skips the JSON members that this program does not know.</summary>
     /// <remarks>A node must refuse them, because its state would differ from that of its peers. A client replicates nothing.</remarks>
     public static T ReadAnswer<T>(this ISerializer<T> serializer, ReadOnlyMemory<byte> bytes) =>

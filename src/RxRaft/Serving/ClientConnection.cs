@@ -133,19 +133,18 @@ internal sealed class ClientConnection : IDisposable
     /// <returns>Null if the request was rejected.</returns>
     private RequestScope? FindScope(Request request, ReplyTarget target)
     {
-        try
-        {
-            if (request.Ping is not null) return new(handler, client);
-            if (request.Part is not { } part) return new(handler.GetHandler(PartLevel.Main), client);
+        if (request.Ping is not null) return new(handler, client);
 
-            var version = client with { MinFeatureLevel = part.MinFeatureLevel, MaxFeatureLevel = part.MaxFeatureLevel };
-            return new(handler.GetHandler(part.Name), version);
-        }
-        catch (RaftRequestException failure) when (failure.Rejection is var (cause, reason))
+        var found = handler.GetHandler(request.Part?.Name ?? PartLevel.Main);
+        if (found.Case is not IRequestHandler own)
         {
-            target.Send(() => Rejections.CreateReply(cause, reason));
+            target.Reject((RequestOutcome.Rejected)found);
             return null;
         }
+
+        return new(own, request.Part is { } part
+            ? client with { MinFeatureLevel = part.MinFeatureLevel, MaxFeatureLevel = part.MaxFeatureLevel }
+            : client);
     }
 
     private void AddRead(RequestScope scope, ReplyTarget target, Query query)

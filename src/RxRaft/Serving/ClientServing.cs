@@ -41,7 +41,8 @@ public static class ClientServing
         if (node.Part != PartLevel.Main) throw new ArgumentException($"This is the part '{node.Part}': pass its node", nameof(node));
 
         var served = new ServedStateMachines(node, clients, getAddresses);
-        served.Add(node, node.Queries.Offer(queries));
+        node.Queries.Offer(queries);
+        served.Add(node);
         served.Start();
     }
 

@@ -71,18 +71,18 @@ internal sealed class ClientSubscriptions(
 
     private void Subscribe(RequestScope scope, Subscription request, Entry entry, ReplyTarget target)
     {
-        try
-        {
-            var output = new FeedOutput(new ReplyTarget(feeds, target.Id, Cost: 0).Send, states, FeedBuffer, loop);
-            entry.Sender.Disposable = scope.Handler.Subscribe(request, scope.Client, output);
-            target.Send(static () => null);
-            Grant(target.Id, request.Credit);
-        }
-        catch (RaftRequestException failure) when (failure.Rejection is var (cause, reason))
+        var output = new FeedOutput(new ReplyTarget(feeds, target.Id, Cost: 0).Send, states, FeedBuffer, loop);
+        var started = scope.Handler.Subscribe(request, scope.Client, output);
+        if (started.Case is not IFeedSender sender)
         {
             Remove(target.Id);
-            target.Send(() => Rejections.CreateReply(cause, reason));
+            target.Reject((RequestOutcome.Rejected)started);
+            return;
         }
+
+        entry.Sender.Disposable = sender;
+        target.Send(static () => null);
+        Grant(target.Id, request.Credit);
     }
 
     private sealed record Entry(int Bytes, SingleAssignmentDisposable Sender);

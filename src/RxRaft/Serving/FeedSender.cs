@@ -38,11 +38,8 @@ internal sealed class FeedSender<TState, TCommand, TResult> : IFeedSender
 
     private readonly FeedSource<TState, TCommand, TResult> source;
     private readonly FeedOutput output;
-    private readonly FeedCursor<TState, TCommand, TResult> cursor;
-    private readonly BoundFilter<TState, TCommand, TResult>? filter;
+    private readonly FeedReader<TState, TCommand, TResult> reader;
     private readonly Func<RequestOutcome.Rejected?> findRejection;
-    private FeedPage<TState, TCommand, TResult>? page;
-    private int nextCommand;
     private FeedMessage? message;       // null between two messages
     private ReadOnlyMemory<byte> unsent;
     private MonotonicTime lastSentAt;
@@ -60,10 +57,10 @@ internal sealed class FeedSender<TState, TCommand, TResult> : IFeedSender
         FeedSource<TState, TCommand, TResult> source, FeedOutput output, Subscription request,
         BoundFilter<TState, TCommand, TResult>? filter, Func<RequestOutcome.Rejected?> findRejection)
     {
-        (this.source, this.output, this.filter, this.findRejection) = (source, output, filter, findRejection);
+        (this.source, this.output, this.findRejection) = (source, output, findRejection);
         allowsReset = request.AcceptsReset;
         lastSentAt = output.Loop.Time;
-        cursor = new(source.Feed, request.After?.ToFeedPosition());
+        reader = new(source.Feed, request.After?.ToFeedPosition(), filter);
     }
 
     public void Grant(uint messages)
@@ -74,11 +71,13 @@ internal sealed class FeedSender<TState, TCommand, TResult> : IFeedSender
     public void Dispose()
     {
         isDisposed = true;
-        cursor.Dispose();
+        reader.Dispose();
     }
 
-    private static Reply CreateFailure(Exception failure) => Rejections.CreateReply(
-        RejectionCause.QueryFailed, $"the feed or its filter has failed at the node: {Handshake.SanitizeForLog(failure.Message)}");
+    private static Reply CreateFailure(Exception failure) => failure is RaftRequestException { Rejection: { } ofFilter }
+        ? ofFilter.ToReply()
+        : Rejections.CreateReply(
+            RejectionCause.QueryFailed, $"the feed has failed at the node: {Handshake.SanitizeForLog(failure.Message)}");
 
     private void QueueTurn() => output.QueueTurn(TakeTurn);
 
@@ -103,9 +102,9 @@ internal sealed class FeedSender<TState, TCommand, TResult> : IFeedSender
 
     private Reply? BeginMessage()
     {
-        if ((page ?? cursor.Read()) is not { } current)
+        if (reader.ReadPage() is not { } current)
         {
-            if (cursor.End is null) cursor.Wait(QueueTurn);
+            if (reader.Cursor.End is null) reader.Cursor.Wait(QueueTurn);
             return null;
         }
 
@@ -126,35 +125,29 @@ internal sealed class FeedSender<TState, TCommand, TResult> : IFeedSender
                 return Send(new() { Position = current.Position.ToWire(), CaughtUp = new() }, data: default);
 
             default:
-                return SendCommands(current);
+                return SendCommands();
         }
     }
 
-    private Reply? SendCommands(FeedPage<TState, TCommand, TResult> current)
+    private Reply? SendCommands()
     {
         var records = output.Buffer;
         records.Clear();
-        var (last, isOverdue) = (default(LogIndex), false);
-        for (; nextCommand < current.Commands.Count && !isOverdue; nextCommand++)
+        var isOverdue = false;
+        while (reader.HasCommand && !isOverdue)
         {
-            var applied = current.Commands[nextCommand];
-            var appliedAt = current.Position with { Index = applied.Index };
-            if (filter?.Includes(source.Feed.Decode(appliedAt, applied.Bytes), applied.Result) != false)
+            if (reader.PeekCommand() is var (appliedAt, applied))
             {
                 var record = source.Encoder.Encode(appliedAt, applied);
                 if (records.Count > 0 && records.Count + record.Length > MaxMessageBytes) break;
-
                 record.Write(records);
             }
 
-            last = applied.Index;
-            isOverdue = filter is not null && output.Loop.Time - lastSentAt > ProgressInterval;
+            reader.TakeCommand();
+            isOverdue = reader.HasFilter && output.Loop.Time - lastSentAt > ProgressInterval;
         }
 
-        var isComplete = nextCommand == current.Commands.Count;
-        var position = isComplete ? current.Position : current.Position with { Index = last };
-        page = isComplete ? null : current;
-        if (isComplete) nextCommand = 0;
+        var position = reader.Position;
         if (records.Count > 0 || isOverdue) return Send(new() { Position = position.ToWire(), Changes = new() }, records.WrittenMemory);
 
         QueueTurn();        // the next mark tells the client how far it has come
@@ -168,7 +161,7 @@ internal sealed class FeedSender<TState, TCommand, TResult> : IFeedSender
         try
         {
             var buffer = new ArrayBufferWriter<byte>();
-            source.StateSerializer.Serialize(filter is null ? reset.State : filter.SelectState(reset.State), buffer);
+            source.StateSerializer.Serialize(reader.SelectState(reset.State), buffer);
             message = new() { Position = reset.Position.ToWire(), Reset = (int)reset.Cause };
             unsent = buffer.WrittenMemory;
             stateBytes = buffer.Capacity;

@@ -17,8 +17,7 @@ internal interface IRequestHandler
     IObservable<Unit> ObserveNextChange(Query query);
 
     /// <summary>Returns the handler of a part or of <see cref="PartLevel.Main"/>, at the same node.</summary>
-    /// <exception cref="RaftRequestException">The node does not serve it.</exception>
-    IRequestHandler GetHandler(string part);
+    Either<RequestOutcome.Rejected, IRequestHandler> GetHandler(string part);
 
     Reply GetStatus();
 
@@ -42,8 +41,7 @@ internal interface IRequestHandler
     Task<Func<Query, Reply>> ReadAsync(int count, ClientVersion client, CancellationToken cancellationToken);
 
     /// <summary>Begins a subscription to the feed.</summary>
-    /// <exception cref="RaftRequestException">The client or its filter is rejected.</exception>
-    IFeedSender Subscribe(Subscription request, ClientVersion client, FeedOutput output);
+    Either<RequestOutcome.Rejected, IFeedSender> Subscribe(Subscription request, ClientVersion client, FeedOutput output);
 }
 
 /// <summary>The state machine that a request is for, and the client's version of it.</summary>

@@ -14,6 +14,8 @@ internal readonly record struct ReplyTarget(MessageLane<QueuedReply> Lane, ulong
     /// <param name="createReply">Runs when the connection can send. Returns null if there is nothing to send.</param>
     public void Send(Func<Reply?> createReply) => Lane.Add(new(Id, Cost, createReply));
 
+    public void Reject(RequestOutcome.Rejected rejected) => Send(rejected.ToReply);
+
     /// <summary>Emits one slot when the connection can send, and completes. Fill it within <c>OnNext</c>, or nothing is sent.</summary>
     public IObservable<ReplySlot> ObserveNextSlot() => Observable.Create<ReplySlot>(OfferSlot);
 

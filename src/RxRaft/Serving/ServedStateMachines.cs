@@ -9,9 +9,8 @@ internal sealed class ServedStateMachines(
 {
     private readonly Dictionary<string, IRequestHandler> handlers = [];
 
-    public IRequestHandler Add<TState, TCommand, TResult>(
-        RaftNode<TState, TCommand, TResult> view, Dictionary<string, RaftQuery> queries) =>
-        handlers[view.Part] = new RequestHandler<TState, TCommand, TResult>(view, clients.Options, getAddresses, queries, this);
+    public IRequestHandler Add<TState, TCommand, TResult>(RaftNode<TState, TCommand, TResult> view) =>
+        handlers[view.Part] = new RequestHandler<TState, TCommand, TResult>(view, clients.Options, getAddresses, this);
 
     /// <summary>Adds the parts of the node, and accepts clients. There must be at least one state machine.</summary>
     public void Start()
@@ -24,13 +23,14 @@ internal sealed class ServedStateMachines(
         clients.Handler = (connection, client) => ClientConnection.Serve(connection, client, first, clients.Options);
     }
 
-    /// <exception cref="RaftRequestException">The node does not serve that state machine.</exception>
-    public IRequestHandler Get(string part) => handlers.GetValueOrDefault(part) ?? throw new RaftRequestException(part == PartLevel.Main
+    public Either<RequestOutcome.Rejected, IRequestHandler> Get(string part) =>
+        handlers.TryGetValue(part, out var handler) ? Right(handler) : RejectMissing(part);
+
+    private RequestOutcome.Rejected RejectMissing(string part) => part == PartLevel.Main
         ? new RequestOutcome.Rejected(
             RejectionCause.InvalidRequest, $"{node.Id} serves only its parts: call ServeClients there, after AddRaft with a state machine")
         : new RequestOutcome.Rejected(
-            RejectionCause.PartNotActive, $"{node.Id} has no part '{Handshake.SanitizeForLog(part)}': add it to every node"));
+            RejectionCause.PartNotActive, $"{node.Id} has no part '{Handshake.SanitizeForLog(part)}': add it to every node");
 
-    public IRequestHandler Visit<TState, TCommand, TResult>(RaftPart<TState, TCommand, TResult> part) =>
-        Add(node.GetPart(part), part.Queries.ToDictionary(query => query.Name));
+    public IRequestHandler Visit<TState, TCommand, TResult>(RaftPart<TState, TCommand, TResult> part) => Add(node.GetPart(part));
 }

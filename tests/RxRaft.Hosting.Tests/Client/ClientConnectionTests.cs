@@ -396,12 +396,13 @@ public sealed class ClientConnectionTests : IDisposable
             pending.SetResult();
         }
 
-        public IFeedSender Subscribe(Wire.Subscription request, ClientVersion client, FeedOutput output) =>
+        public LanguageExt.Either<RequestOutcome.Rejected, IFeedSender> Subscribe(
+            Wire.Subscription request, ClientVersion client, FeedOutput output) =>
             throw new NotSupportedException();
 
         public RequestOutcome.Rejected? FindRejection(ClientVersion client) => null;
 
-        public IRequestHandler GetHandler(string part) => this;
+        public LanguageExt.Either<RequestOutcome.Rejected, IRequestHandler> GetHandler(string part) => this;
 
         public Reply GetStatus() => new() { Status = new() };
 

@@ -71,25 +71,14 @@ internal static class Handshake
     public static HandshakeResult EvaluateHello(
         Proto.Hello hello, ClusterName cluster, NodeId self, Func<NodeId, bool> isPeer, ClusterIdentity identity = default)
     {
-        var from = new NodeId(hello.From);
+        var rejected = RequireCommonVersion(hello, self) ?? RequireSameName(hello, cluster, self)
+            ?? RequireSameIdentity(hello, identity, self);
+        if (rejected is not null) return rejected;
+        if (hello.IsClient) return new HandshakeResult.Accepted(Peer: default);
 
-        return Version < hello.MinVersion || Version > hello.MaxVersion ? new HandshakeResult.Rejected(
-                ConnectionRejectionReason.NoCommonVersion,
-                TextFormat.Invariant($"The connecting node supports versions {hello.MinVersion} to {hello.MaxVersion}, ")
-                + TextFormat.Invariant($"but {self} supports only version {Version}"))
-            : hello.Cluster != cluster.Name ? new HandshakeResult.Rejected(ConnectionRejectionReason.WrongCluster,
-                $"The connecting node belongs to cluster {SanitizeForLog(hello.Cluster)}, but {self} belongs to {cluster}")
-            : hello.ClusterIdentity != 0 && identity != ClusterIdentity.None && hello.ClusterIdentity != identity.Value
-                ? new HandshakeResult.Rejected(ConnectionRejectionReason.WrongCluster,
-                    $"{from} and {self} belong to different clusters with the same name, {new ClusterIdentity(hello.ClusterIdentity)} "
-                    + $"and {identity}: stop the nodes of the cluster that you do not want to keep")
-            : hello.IsClient ? new HandshakeResult.Accepted(Peer: default)
-            : hello.To != self.Value ? new HandshakeResult.Rejected(ConnectionRejectionReason.WrongTarget,
-                $"The connecting node wants to reach {new NodeId(hello.To)}, but this is {self}")
-            : hello.From == 0 ? new HandshakeResult.Rejected(ConnectionRejectionReason.UnknownNode,
-                $"The connecting node has id 0: {NodeIdRules.StartAtOne}")
-            : !isPeer(from) ? new HandshakeResult.Rejected(ConnectionRejectionReason.UnknownNode, $"{from} is not a peer of {self}")
-            : new HandshakeResult.Accepted(from);
+        var from = new NodeId(hello.From);
+        rejected = RequireTarget(hello, self) ?? RequireId(from) ?? RequirePeer(from, isPeer, self);
+        return rejected is null ? new HandshakeResult.Accepted(from) : rejected;
     }
 
     /// <summary>Answers a Hello with a Rejection, and then closes the connection.</summary>
@@ -147,6 +136,37 @@ internal static class Handshake
             for (var i = 0; i < destination.Length; i++) destination[i] = char.IsControl(source[i]) ? '?' : source[i];
         });
     }
+
+    private static HandshakeResult.Rejected? RequireCommonVersion(Proto.Hello hello, NodeId self) =>
+        Version < hello.MinVersion || Version > hello.MaxVersion
+            ? new(ConnectionRejectionReason.NoCommonVersion,
+                TextFormat.Invariant($"The connecting node supports versions {hello.MinVersion} to {hello.MaxVersion}, ")
+                + TextFormat.Invariant($"but {self} supports only version {Version}"))
+            : null;
+
+    private static HandshakeResult.Rejected? RequireSameName(Proto.Hello hello, ClusterName cluster, NodeId self) =>
+        hello.Cluster != cluster.Name
+            ? new(ConnectionRejectionReason.WrongCluster,
+                $"The connecting node belongs to cluster {SanitizeForLog(hello.Cluster)}, but {self} belongs to {cluster}")
+            : null;
+
+    private static HandshakeResult.Rejected? RequireSameIdentity(Proto.Hello hello, ClusterIdentity identity, NodeId self) =>
+        hello.ClusterIdentity != 0 && identity != ClusterIdentity.None && hello.ClusterIdentity != identity.Value
+            ? new(ConnectionRejectionReason.WrongCluster,
+                $"{new NodeId(hello.From)} and {self} belong to different clusters with the same name, "
+                + $"{new ClusterIdentity(hello.ClusterIdentity)} and {identity}: "
+                + "stop the nodes of the cluster that you do not want to keep")
+            : null;
+
+    private static HandshakeResult.Rejected? RequireTarget(Proto.Hello hello, NodeId self) => hello.To != self.Value
+        ? new(ConnectionRejectionReason.WrongTarget, $"The connecting node wants to reach {new NodeId(hello.To)}, but this is {self}")
+        : null;
+
+    private static HandshakeResult.Rejected? RequireId(NodeId from) =>
+        from.Value == 0 ? new(ConnectionRejectionReason.UnknownNode, $"The connecting node has id 0: {NodeIdRules.StartAtOne}") : null;
+
+    private static HandshakeResult.Rejected? RequirePeer(NodeId from, Func<NodeId, bool> isPeer, NodeId self) =>
+        isPeer(from) ? null : new(ConnectionRejectionReason.UnknownNode, $"{from} is not a peer of {self}");
 
     private static Proto.Welcome ProcessReply(Proto.Welcome welcome) =>
         welcome.Version == Version

@@ -1,0 +1,75 @@
+namespace RxRaft;
+
+/// <summary>Walks through the pages of a cursor and their commands, with a filter: for a local or a remote subscriber.</summary>
+/// <remarks>One call at a time. After <see cref="ReadPage"/>, take the page's item, or else its commands one by one.</remarks>
+/// <param name="filter">Null for the whole feed.</param>
+internal sealed class FeedReader<TState, TCommand, TResult>(
+    NodeFeed<TState, TCommand, TResult> feed, FeedPosition? after, BoundFilter<TState, TCommand, TResult>? filter) : IDisposable
+{
+    private FeedPage<TState, TCommand, TResult>? page;      // only while it has commands left: a state must not stay in memory
+    private int nextCommand;
+
+    public FeedCursor<TState, TCommand, TResult> Cursor { get; } = new(feed, after);
+
+    public bool HasFilter => filter is not null;
+
+    /// <summary>Whether the current page has another command.</summary>
+    public bool HasCommand => page is not null;
+
+    /// <summary>The position after all that was taken, once an item or a command has been.</summary>
+    public FeedPosition Position =>
+        page is null ? Cursor.Position!.Value : page.Position with { Index = page.Commands[nextCommand - 1].Index };
+
+    /// <returns>The current page if it has commands left, or else the next one; null if the subscriber must wait.</returns>
+    public FeedPage<TState, TCommand, TResult>? ReadPage()
+    {
+        if (page is not null) return page;
+
+        var next = Cursor.Read();
+        (page, nextCommand) = (next is { Commands.Count: > 0 } ? next : null, 0);
+        return next;
+    }
+
+    /// <summary>Returns the next command of the page without taking it; null if the filter leaves it out.</summary>
+    public (FeedPosition Position, AppliedCommand<TResult> Command)? PeekCommand()
+    {
+        var command = page!.Commands[nextCommand];
+        var position = page.Position with { Index = command.Index };
+        return filter is null || Includes(filter, feed.Decode(position, command.Bytes), command.Result) ? (position, command) : null;
+    }
+
+    public void TakeCommand()
+    {
+        if (++nextCommand == page!.Commands.Count) page = null;
+    }
+
+    /// <summary>Returns the subscriber's part of the state in a reset. For any thread.</summary>
+    public TState SelectState(TState state)
+    {
+        if (filter is null) return state;
+
+        try
+        {
+            return filter.SelectState(state);
+        }
+        catch (Exception failure)
+        {
+            throw filter.CreateError(failure);
+        }
+    }
+
+    /// <summary>For any thread.</summary>
+    public void Dispose() => Cursor.Dispose();
+
+    private static bool Includes(BoundFilter<TState, TCommand, TResult> filter, TCommand command, TResult result)
+    {
+        try
+        {
+            return filter.Includes(command, result);
+        }
+        catch (Exception failure)
+        {
+            throw filter.CreateError(failure);
+        }
+    }
+}

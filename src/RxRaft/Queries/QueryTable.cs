@@ -1,0 +1,72 @@
+using System.Buffers;
+using System.Collections.Generic;
+using System.Linq;
+using Rejected = RxRaft.Protocol.RequestOutcome.Rejected;
+
+namespace RxRaft;
+
+/// <summary>The queries and filters of one state machine at a node, for its local and its remote callers. Thread-safe.</summary>
+internal sealed class QueryTable<TState, TCommand, TResult>(NodeId node)
+{
+    private volatile Dictionary<string, RaftQuery>? offered;
+
+    public IEnumerable<RaftQuery> Offered => offered?.Values ?? Enumerable.Empty<RaftQuery>();
+
+    /// <summary>Accepts only these queries and filters from now on.</summary>
+    /// <exception cref="ArgumentException">Two have one name, or one is for other types.</exception>
+    public void Offer(IEnumerable<RaftQuery> queries)
+    {
+        var byName = new Dictionary<string, RaftQuery>();
+        foreach (var query in queries)
+        {
+            if (!query.StateType.IsAssignableFrom(typeof(TState)))
+                throw new ArgumentException($"The query '{query.Name}' reads a {query.StateType}, but the state is a {typeof(TState)}");
+            if (query is IFeedFilter and not IFeedFilter<TState, TCommand, TResult>)
+                throw new ArgumentException($"The filter '{query.Name}' is for other types than those of the state machine");
+            if (!byName.TryAdd(query.Name, query)) throw new ArgumentException($"Two queries have the name '{query.Name}': rename one");
+        }
+
+        offered = byName;
+    }
+
+    public RaftQuery? Find(string name) => offered?.GetValueOrDefault(name);
+
+    /// <summary>Reads an argument, and returns a function that writes the result for a state.</summary>
+    public Either<Rejected, Action<object?, IBufferWriter<byte>>> BindQuery(QueryCall call) =>
+        Bind(call, static (query, argument) => query.BindWriter(argument));
+
+    /// <summary>Reads an argument. If a function of the filter fails later, it throws a <see cref="RaftRequestException"/>.</summary>
+    public Either<Rejected, BoundFilter<TState, TCommand, TResult>> BindFilter(QueryCall call) => Bind(call, (query, argument) =>
+    {
+        var filter = query as IFeedFilter<TState, TCommand, TResult> ?? throw new InvalidOperationException("It is not a filter");
+        return filter.Bind(argument) with { CreateError = failure => new RaftRequestException(DescribeFailure(call.Name, failure)) };
+    });
+
+    /// <summary>Creates the rejection for an exception of a query, a filter or their serializers.</summary>
+    /// <param name="name">Empty for a read of the whole state.</param>
+    public Rejected DescribeFailure(string name, Exception failure)
+    {
+        var subject = name.Length == 0 ? "the whole state" : $"the query '{name}'";
+        return new(RejectionCause.QueryFailed, $"{subject} has failed at {node}: {Handshake.SanitizeForLog(failure.Message)}");
+    }
+
+    private Either<Rejected, T> Bind<T>(QueryCall call, Func<RaftQuery, ReadOnlyMemory<byte>, T> bind)
+    {
+        if ((offered is null ? call.Definition : Find(call.Name)) is not { } query)
+            return new Rejected(RejectionCause.InvalidRequest, $"{node} has no query '{Handshake.SanitizeForLog(call.Name)}': "
+                + "pass it to ServeClients at every node, before a client uses it");
+        try
+        {
+            return bind(query, call.Argument);
+        }
+        catch (Exception failure)
+        {
+            return new Rejected(RejectionCause.InvalidRequest,
+                $"{node} cannot read the argument of the query '{call.Name}': {Handshake.SanitizeForLog(failure.Message)}");
+        }
+    }
+}
+
+/// <summary>The name of a query or a filter, with its serialized argument.</summary>
+/// <param name="Definition">That of a local caller. A node that serves no clients has no list of queries, and runs this one.</param>
+internal readonly record struct QueryCall(string Name, ReadOnlyMemory<byte> Argument, RaftQuery? Definition = null);

@@ -1,0 +1,166 @@
+using System.Threading;
+using System.Threading.Tasks;
+using RxRaft.Wire;
+using Rejected = RxRaft.Protocol.RequestOutcome.Rejected;
+
+namespace RxRaft;
+
+/// <summary>Makes single attempts of the commands, sessions and claims of remote clients. Thread-safe.</summary>
+internal sealed class CommandHandler<TState, TCommand, TResult>(
+    RaftNode<TState, TCommand, TResult> node, ServedMachine<TState, TCommand, TResult> machine)
+{
+    /// <summary>One delegate for all commands.</summary>
+    private Func<RequestOutcome<TResult>, Reply> CreateReply =>
+        field ??= outcome => outcome.HasResult ? CreateResult(outcome.GetResult()) : machine.CreateFailure(outcome);
+
+    /// <inheritdoc cref="IRequestHandler.EnqueueAsync"/>
+    public Task EnqueueAsync(Command command, ClientVersion client, ReplyTarget target, CancellationToken cancellationToken)
+    {
+        var accepted = Accept(command, client);
+        if (accepted.IsLeft)
+        {
+            target.Reject((Rejected)accepted);
+            return Task.CompletedTask;
+        }
+
+        var prepared = (PreparedCommand)accepted;
+        if (!IsOwn(command.Session) || prepared.FindMissingLevel(node.State, node.Part) is not null)
+            return CheckAgainAndEnqueueAsync(command, prepared, target, cancellationToken);
+
+        Enqueue(command, prepared, target, cancellationToken);
+        return Task.CompletedTask;
+    }
+
+    public async Task<Func<Reply>> OpenSessionAsync(bool isOrdered, CancellationToken cancellationToken)
+    {
+        var outcome = await machine.Requests.OpenSession(node.Part, isOrdered, machine.Requests.CreateDeadline(), cancellationToken).ContinueInline();
+        var lifetime = (uint)node.State.Options.SessionLifetime.TotalMilliseconds;
+        return () => outcome is RequestOutcome<SessionId>.Applied(var id)
+            ? new() { Session = new() { ClusterIdentity = machine.ClusterIdentity, Id = id.Value, LifetimeMs = lifetime } }
+            : machine.CreateFailure(outcome);
+    }
+
+    public async Task<Func<Reply>> ClaimStreamAsync(Claim request, CancellationToken cancellationToken)
+    {
+        if (request.Session is not { Id: > 0 } session || !StreamName.IsValid(request.Name))
+            return () => Rejections.CreateReply(RejectionCause.InvalidRequest, $"a claim needs a session, and a name: {StreamName.Rule}");
+
+        // This node may not know the cluster's identity yet. In a restored cluster, the id may belong to another session.
+        if (!IsOwn(session))
+        {
+            var read = await machine.TryReadAsync(cancellationToken).ContinueInline();
+            if (read is not RequestOutcome<bool>.Applied) return () => machine.CreateFailure(read);
+            if (!IsOwn(session))
+                return () => Rejections.CreateReply(RejectionCause.SessionExpired, "the cluster was restored: run the stream again");
+        }
+
+        var claim = new Payload.ClaimStream(request.Name, new(session.Id)) { Previous = new(request.Previous), Forgets = request.Forgets };
+        var outcome = await machine.Requests.ClaimStream(claim, machine.Requests.CreateDeadline(), cancellationToken).ContinueInline();
+        return () => outcome is RequestOutcome<long>.Applied(var count) ? new() { AppliedCount = count } : machine.CreateFailure(outcome);
+    }
+
+    private static string? FindMalformedField(Command command)
+    {
+        if (command.Session is not { Id: > 0 }) return "the command has no session: open one first";
+        if (command.FirstUnanswered == 0 || command.FirstUnanswered > command.Sequence || command.Sequence > long.MaxValue)
+            return $"sequence is {command.Sequence} and first_unanswered {command.FirstUnanswered}: "
+                + "it must hold that 1 <= first_unanswered <= sequence < 2^63";
+        return command.Key is { Text: "" } or { KnownTime: < 0 } or { CallAge: < 0 }
+            ? "the idempotency key is empty, or one of its times is negative"
+            : null;
+    }
+
+    private Either<Rejected, PreparedCommand> Accept(Command command, ClientVersion client)
+    {
+        if (machine.FindTooOld(client) is { } tooOld) return tooOld;
+        if (FindMalformedField(command) is { } problem) return new Rejected(RejectionCause.InvalidRequest, problem);
+
+        var read = Prepare(command);
+        return read.IsRight ? CheckSize((PreparedCommand)read) : read;
+    }
+
+    /// <remarks>The leader checks it, too. But a follower may be unable to forward the command, whose outcome would stay unknown.</remarks>
+    private Either<Rejected, PreparedCommand> CheckSize(PreparedCommand prepared)
+    {
+        var limit = node.State.Options.Limits.MaxCommandBytes;
+        if (prepared.Bytes.Length > limit)
+            return new Rejected(
+                RejectionCause.TooLarge, $"the command has {prepared.Bytes.Length} bytes, and {nameof(Limits.MaxCommandBytes)} is {limit}");
+        return prepared;
+    }
+
+    /// <summary>Only a command that this node can read may enter the log. Otherwise all nodes would stop applying.</summary>
+    /// <remarks>The client's level counts, too. An old node can read a new value of an enum, but does not know that it is new.</remarks>
+    private Either<Rejected, PreparedCommand> Prepare(Command command)
+    {
+        if (command.FeatureLevel > node.StateMachine.MaxFeatureLevel) return new PreparedCommand(Bytes: default, command.FeatureLevel);
+
+        try
+        {
+            var value = node.StateMachine.CommandSerializer.Deserialize(command.Command_.Memory) ?? throw new FormatException("It is null");
+            var prepared = PreparedCommand.Create(node.StateMachine, value, machine.Requests.Queue, source: command.Command_.Memory);
+            return prepared with { FeatureLevel = Math.Max(prepared.FeatureLevel, command.FeatureLevel) };
+        }
+        catch (Exception failure)
+        {
+            return new Rejected(RejectionCause.InvalidRequest,
+                $"{node.Id} cannot read the command; if it is new, it needs a feature level: {Handshake.SanitizeForLog(failure.Message)}");
+        }
+    }
+
+    /// <summary>Whether a session can be one of this state machine. Its id decides which state machine gets a command.</summary>
+    private bool IsOwn(Session session)
+    {
+        var id = new SessionId(session.Id);
+        var ownNumber = node.State.CommittedMetadata.FindPartNumber(node.Part).IfNone(-1);
+        return session.ClusterIdentity == machine.ClusterIdentity && id.PartNumber == ownNumber && id.OpenedAt != LogIndex.Zero;
+    }
+
+    /// <summary>Checks after a linearizable read, because this node may not know the cluster's identity or feature level yet.</summary>
+    private async Task CheckAgainAndEnqueueAsync(
+        Command command, PreparedCommand prepared, ReplyTarget target, CancellationToken cancellationToken)
+    {
+        var read = await machine.TryReadAsync(cancellationToken).ContinueInline();
+        if (read is RequestOutcome<bool>.Unknown) target.Send(() => new() { Retry = $"{node.Id}: {node.DescribeDelay()}" });
+        else if (read is not RequestOutcome<bool>.Applied) target.Send(() => machine.CreateFailure(read));
+        else if (!IsOwn(command.Session)) target.Send(() => new() { SessionExpired = new() });
+        else if (prepared.FindMissingLevel(node.State, node.Part) is { } reason)
+            target.Reject(new(RejectionCause.UnsupportedFeatureLevel, reason));
+        else Enqueue(command, prepared, target, cancellationToken);
+        machine.Requests.ProcessQueue();
+    }
+
+    private void Enqueue(Command command, PreparedCommand prepared, ReplyTarget target, CancellationToken cancellationToken)
+    {
+        if (prepared.FeatureLevel > node.StateMachine.MaxFeatureLevel)
+        {
+            target.Send(() => new() { Retry = $"{node.Id} does not support the active feature level: upgrade it" });
+            return;
+        }
+
+        var request = new RequestId(new(command.Session.Id), command.Sequence);
+        IdempotencyKey? key = command.Key is { } sent
+            ? PreparedCommand.CreateKey(sent.Text, node.State.Options, node.KeyCapacity, new(sent.KnownTime), new(sent.CallAge))
+            : null;
+        var attempt = new RemoteCommand<TResult>(request, target, CreateReply)
+        {
+            Deadline = machine.Requests.CreateDeadline(),
+            CancellationToken = cancellationToken,
+            Latency = node.Telemetry?.ProposalLatency?.Start(),
+        };
+        if (node.Telemetry is { MeasuresProposals: true } telemetry) _ = telemetry.MeasureProposalAttempt(attempt.ObserveAttempt);
+        machine.Requests.Enqueue(attempt, new Payload.Command(request, command.FirstUnanswered, prepared.Bytes) { Key = key });
+    }
+
+    private Reply CreateResult(TResult result)
+    {
+        try
+        {
+            return machine.CreateValue(LogIndex.Zero, node.StateMachine.ResultSerializer.SerializeForFrame(result, machine.MaxFrameBytes));
+        }
+        catch (Exception failure)
+        {
+            return new() { ResultLost = $"{node.Id} cannot send it: {Handshake.SanitizeForLog(failure.Message)}" };
+        }
+    }
+}
