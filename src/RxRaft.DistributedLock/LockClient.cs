@@ -20,7 +20,7 @@ internal sealed class LockClient(LockConnection connection, LeaseKeeper keeper, 
     private volatile bool hasMissedAnswer;
 
     /// <summary>False in virtual time, which stands still while a thread waits.</summary>
-    public bool CanBlock => scheduler is LocalScheduler;
+    public bool CanBlock => keeper.CanBlock;
 
     /// <summary>Asynchronous, except in virtual time, where all must run on the thread of the scheduler.</summary>
     private TaskCreationOptions Continuations => CanBlock ? TaskCreationOptions.RunContinuationsAsynchronously : TaskCreationOptions.None;
@@ -176,7 +176,8 @@ internal sealed class LockClient(LockConnection connection, LeaseKeeper keeper, 
         {
             return await connection.Propose(command, cancellationToken).ConfigureAwait(false);
         }
-        catch (Exception failure) when (failure is OperationCanceledException or RaftRequestException { Failure: not RequestFailure.Rejected })
+        catch (Exception failure)
+            when (failure is OperationCanceledException or RaftRequestException { Failure: not RequestFailure.Rejected })
         {
             hasMissedAnswer = true;
             throw;

@@ -47,12 +47,12 @@ internal sealed partial class LockMetrics
     /// <summary>Counts the expired requests by the state of a voter, until that stops.</summary>
     public void Watch(RaftNode<LockTable, LockCommand, LockResult> node) => voter = node;
 
-    public void RecordLost(string name, long token, string reason, bool isRealTime)
+    public void RecordLost(string name, long token, string reason, bool hasThreads)
     {
         Interlocked.Increment(ref lost);
 
         // A logger may block, and the caller has to report the loss of other locks in time.
-        if (isRealTime) ThreadPool.QueueUserWorkItem(_ => TryLogLost(name, token, reason));
+        if (hasThreads) ThreadPool.QueueUserWorkItem(_ => TryLogLost(name, token, reason));
         else TryLogLost(name, token, reason);
     }
 

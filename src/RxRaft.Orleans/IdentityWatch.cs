@@ -28,7 +28,8 @@ internal static class IdentityWatch
             .Select(question => question.RepeatWhen(ends => ends.Delay(Period)))
             .Switch()));
 
-    private static async Task<bool> AskPeersAsync(RaftNode node, RaftOptions options, Action<ClusterIdentity> check, CancellationToken token)
+    private static async Task<bool> AskPeersAsync(
+        RaftNode node, RaftOptions options, Action<ClusterIdentity> check, CancellationToken token)
     {
         check(node.Status.ClusterIdentity);
         var others = options.Peers.Where(peer => ulong.Parse(peer.Key, CultureInfo.InvariantCulture) != node.Id.Value);

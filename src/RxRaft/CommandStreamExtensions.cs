@@ -49,8 +49,8 @@ public static class CommandStreamExtensions
     }
 
     /// <summary>
-    /// Proposes the remaining commands of a named stream in their order, as <c>ProposeInOrder</c> does. Each command of the stream is applied
-    /// once, even if the stream runs again after a failure or in another process.
+    /// Proposes the remaining commands of a named stream in their order, as <c>ProposeInOrder</c> does. Each command of the stream is
+    /// applied once, even if the stream runs again after a failure or in another process.
     /// </summary>
     /// <param name="client">Any node, or a remote client.</param>
     /// <param name="name">Identifies one sequence of commands in the whole cluster, such as a file. 1 to 256 bytes in UTF-8.</param>
@@ -61,8 +61,8 @@ public static class CommandStreamExtensions
     /// <param name="bufferSize">The number of commands that may wait to be sent, above 0.</param>
     /// <returns>
     /// One result for each command of this run. Each subscription is a new run, so <c>Retry</c> is safe. Results that an earlier run has
-    /// not delivered are not repeated. It fails as <c>ProposeInOrder</c> does, and also if a later run has taken over, or the name is new and
-    /// <see cref="Limits.MaxNamedStreams"/> are in use.
+    /// not delivered are not repeated. It fails as <c>ProposeInOrder</c> does, and also if a later run has taken over, or the name is new
+    /// and <see cref="Limits.MaxNamedStreams"/> are in use.
     /// </returns>
     /// <exception cref="ArgumentException">An argument is null, the name is invalid, or the buffer size is not above 0.</exception>
     /// <remarks>

@@ -69,8 +69,8 @@ public interface IRaftClient<TState, TCommand, TResult>
     IAsyncEnumerable<TResult> ProposeInOrder(IAsyncEnumerable<TCommand> commands);
 
     /// <summary>
-    /// Proposes the remaining commands of a named stream in their order, as <c>ProposeInOrder</c> does. Each command of the stream is applied
-    /// once, even if the stream runs again after a failure or in another process.
+    /// Proposes the remaining commands of a named stream in their order, as <c>ProposeInOrder</c> does. Each command of the stream is
+    /// applied once, even if the stream runs again after a failure or in another process.
     /// </summary>
     /// <param name="name">Identifies one sequence of commands in the whole cluster, such as a file. 1 to 256 bytes in UTF-8.</param>
     /// <param name="getRemaining">
@@ -158,7 +158,9 @@ public interface IRaftClient<TState, TCommand, TResult>
     /// <param name="after">The position of the last item that the subscriber has processed. With null it begins with a reset.</param>
     /// <param name="allowReset">With false, the feed fails instead of any reset but that first one.</param>
     /// <param name="cancellationToken">Ends the enumeration with an <see cref="OperationCanceledException"/>.</param>
-    /// <returns>Each enumeration is a subscription like one of <see cref="ObserveChanges(FeedPosition?, bool)"/>, and ends as that does.</returns>
+    /// <returns>
+    /// Each enumeration is a subscription like one of <see cref="ObserveChanges(FeedPosition?, bool)"/>, and ends as that does.
+    /// </returns>
     IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> ReadChangesAsync(
         FeedPosition? after = null, bool allowReset = true, CancellationToken cancellationToken = default);
 

@@ -22,8 +22,7 @@ internal sealed class NodeStateMachines(NodeRuntime runtime) : IPartVisitor<Raft
         PartValidation.ValidateList(options.Parts);
         var all = main is null ? options.Parts : [main, .. options.Parts];
 
-        // A test in virtual time may run a state machine alone, and look at its outbox.
-        var outboxes = options.Host?.Outboxes ?? (NodeBoot.IsRealRun(options) ? [] : null);
+        var outboxes = options.Host?.Outboxes ?? (options.Time.RequiresOutboxHandlers ? [] : null);
         foreach (var part in all) part.Accept(new PartValidation(options.Id, outboxes));
 
         var machines = new NodeStateMachines(new(options, [.. all.Select(part => part.Support)]));

@@ -101,8 +101,8 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
     /// <exception cref="ResultLostException">An earlier attempt or request has applied the command, and its result is gone.</exception>
     /// <exception cref="RaftRequestException">
     /// The command was rejected: its feature level is not active, the cluster is short of disk space, or the node has stopped applying or
-    /// was removed. Or <see cref="CommonNodeOptions.RequestTimeout"/> has passed, a retry was rejected, or the cluster has dropped the node's
-    /// session. Unless <see cref="RaftException.IsRetrySafe"/> is true, the command may have been applied.
+    /// was removed. Or <see cref="CommonNodeOptions.RequestTimeout"/> has passed, a retry was rejected, or the cluster has dropped the
+    /// node's session. Unless <see cref="RaftException.IsRetrySafe"/> is true, the command may have been applied.
     /// </exception>
     /// <exception cref="ObjectDisposedException">
     /// The node stopped, or halted for the reason in the inner exception. The command may have been applied.

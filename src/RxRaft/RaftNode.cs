@@ -351,8 +351,8 @@ public class RaftNode : IAsyncDisposable
     internal string DescribeDelay() => Runtime.View.DescribeDelay();
 
     /// <summary>Makes one attempt of a linearizable read, to see whether the node can serve.</summary>
-    internal Task<RequestOutcome<bool>> TryReadAsync(CancellationToken cancellationToken, long deadline = RequestTimeouts.Never) =>
-        Runtime.Clients.Confirm(deadline, cancellationToken);
+    internal Task<RequestOutcome<bool>> TryReadAsync(CancellationToken cancellationToken, Deadline? deadline = null) =>
+        Runtime.Clients.Confirm(deadline ?? Deadline.Never, cancellationToken);
 
     /// <summary>Stops the node as <see cref="DisposeAsync"/> does, but leaves a host's transport and storage open.</summary>
     internal Task StopAsync() => Runtime.StopAsync();

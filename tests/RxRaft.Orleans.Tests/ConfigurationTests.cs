@@ -29,7 +29,8 @@ public sealed class ConfigurationTests : IAsyncLifetime
     [Fact]
     public async Task Remote_client_without_a_request_timeout_is_refused()
     {
-        var failure = await Assert.ThrowsAsync<OptionsValidationException>(() => cluster.StartSiloAsync("silo", ["RequestTimeout=-00:00:00.001"]));
+        var failure =
+            await Assert.ThrowsAsync<OptionsValidationException>(() => cluster.StartSiloAsync("silo", ["RequestTimeout=-00:00:00.001"]));
 
         Assert.StartsWith("RxRaft for Orleans: RequestTimeout has no limit", failure.Message, StringComparison.Ordinal);
     }

@@ -28,7 +28,8 @@ public sealed class RaftNodeOperatorRequestTests
         var (leader, target) = (cluster.Leader, cluster.Follower);
         cluster.Isolate(target);
 
-        Assert.Equal(new RequestOutcome.Unknown(), cluster.GetResult(leader.Operators.TryTransferLeadership(target.Id)));  // TimeoutNow was sent
+        // TimeoutNow was sent.
+        Assert.Equal(new RequestOutcome.Unknown(), cluster.GetResult(leader.Operators.TryTransferLeadership(target.Id)));
         Assert.Equal(1, cluster.GetResult(leader.ProposeAsync("a")));
 
         var outcome = Assert.IsType<RequestOutcome.Rejected>(cluster.GetResult(leader.Operators.TryTransferLeadership(target.Id)));
@@ -43,11 +44,13 @@ public sealed class RaftNodeOperatorRequestTests
         var none = NodeSet.Empty;
         var all = cluster.Leader.State.Configuration.Members;
 
-        Assert.Equal("S9 is not a voter (voters S1 S2 S3)", GetReason(cluster, cluster.Leader.Operators.TryTransferLeadership(new NodeId(9))));
+        Assert.Equal(
+            "S9 is not a voter (voters S1 S2 S3)", GetReason(cluster, cluster.Leader.Operators.TryTransferLeadership(new NodeId(9))));
         Assert.Equal("the transport does not know S9", GetReason(cluster, cluster.Leader.Operators.TryAddMember(new NodeId(9))));
         Assert.Equal("the transport does not know S8, S9", GetReason(cluster, cluster.Leader.Operators.TryChangeMembership(
             new MembershipChange.Replace([.. all, new NodeId(8)], Set(new NodeId(9))))));
-        Assert.Equal("S0 cannot be a member: node ids start at 1", GetReason(cluster, cluster.Leader.Operators.TryAddMember(new NodeId(0))));
+        Assert.Equal(
+            "S0 cannot be a member: node ids start at 1", GetReason(cluster, cluster.Leader.Operators.TryAddMember(new NodeId(0))));
         Assert.Equal("a cluster needs at least one voter",
             GetReason(cluster, cluster.Leader.Operators.TryChangeMembership(new MembershipChange.Replace(none, none))));
         Assert.Equal("S3 cannot be both voter and learner",

@@ -195,7 +195,8 @@ internal sealed class LocalNode : IAsyncDisposable
         NodeCommand.ReadCount =>
             Invariant($"{await node.ReadAsync(current => current, stopping.Token).ConfigureAwait(false)}"),
         NodeCommand.ShowState => $"{GetStatus()}",
-        NodeCommand.TransferLeadership(var target) => await DescribeAsync(node.TransferLeadershipAsync(target, stopping.Token)).ConfigureAwait(false),
+        NodeCommand.TransferLeadership(var target) =>
+            await DescribeAsync(node.TransferLeadershipAsync(target, stopping.Token)).ConfigureAwait(false),
         NodeCommand.AddMember(var member) => await DescribeAsync(node.AddMemberAsync(member, stopping.Token)).ConfigureAwait(false),
         NodeCommand.RemoveMember(var member) => await DescribeAsync(node.RemoveMemberAsync(member, stopping.Token)).ConfigureAwait(false),
         NodeCommand.SetPeerAddress(var peer, var address) => SetPeerAddress(peer, address),

@@ -52,7 +52,7 @@ public abstract record RaftMessage
     /// <param name="Reached">The nodes that have answered the sender recently.</param>
     /// <remarks>§4.4.</remarks>
     public sealed record Discover(
-        Term Term, bool IsBlank, ClusterConfiguration ListedMembers, Set<Ascending<NodeId>, NodeId> Reached) : RaftMessage(Term);
+        Term Term, bool IsBlank, ClusterConfiguration ListedMembers, NodeIds Reached) : RaftMessage(Term);
 
     /// <summary>The reply to a <see cref="Discover"/>.</summary>
     /// <param name="Term">The sender's term. The receiver ignores it.</param>

@@ -7,11 +7,11 @@ namespace RxRaft.Protocol;
 public static class NodeSet
 {
     /// <summary>The set without ids.</summary>
-    public static Set<Ascending<NodeId>, NodeId> Empty => default;
+    public static NodeIds Empty => default;
 
     /// <summary>Creates a set. An id may be given more than once.</summary>
-    public static Set<Ascending<NodeId>, NodeId> Of(params ReadOnlySpan<NodeId> ids) => From(ids.ToArray());
+    public static NodeIds Of(params ReadOnlySpan<NodeId> ids) => From(ids.ToArray());
 
     /// <inheritdoc cref="Of"/>
-    public static Set<Ascending<NodeId>, NodeId> From(IEnumerable<NodeId> ids) => new(ids);
+    public static NodeIds From(IEnumerable<NodeId> ids) => new(ids);
 }

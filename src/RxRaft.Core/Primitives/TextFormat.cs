@@ -15,7 +15,7 @@ internal static class TextFormat
     public static string Nodes(IReadOnlyList<NodeId> nodes) => Nodes(toSeq(nodes));
 
     /// <summary>The same for a set.</summary>
-    public static string Nodes(Set<Ascending<NodeId>, NodeId> nodes) => nodes.IsEmpty ? "none" : string.Join(' ', nodes);
+    public static string Nodes(NodeIds nodes) => nodes.IsEmpty ? "none" : string.Join(' ', nodes);
 
     /// <summary>For example "S1 S3 S5", or "none".</summary>
     public static string Nodes(Seq<NodeId> nodes) => nodes.IsEmpty ? "none" : string.Join(' ', nodes);

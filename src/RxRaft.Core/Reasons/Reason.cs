@@ -221,7 +221,7 @@ public abstract record Reason
 
     /// <summary>The leader returns to the old configuration, because its joint configuration cannot be committed.</summary>
     /// <param name="Missing">The voters that have not stored the joint configuration.</param>
-    public sealed record MembershipChangeRolledBack(Set<Ascending<NodeId>, NodeId> Missing) : Reason;
+    public sealed record MembershipChangeRolledBack(NodeIds Missing) : Reason;
 
     /// <summary>The leader appended a configuration. It is in force from now on (§4.1).</summary>
     public sealed record ConfigurationAppended(ClusterConfiguration Configuration, LogIndex Index) : Reason;

@@ -4,7 +4,7 @@ namespace RxRaft.Protocol;
 /// <param name="Unavailable">The latest assessment of a leader, which may be this node. Ordered by id.</param>
 /// <param name="Unreachable">The members to which this node's transport has had no connection for some seconds.</param>
 [Experimental("RXRAFT001")]
-public sealed record AvailabilityState(Seq<UnavailableVoter> Unavailable, Set<Ascending<NodeId>, NodeId> Unreachable)
+public sealed record AvailabilityState(Seq<UnavailableVoter> Unavailable, NodeIds Unreachable)
 {
     /// <summary>The state after a start.</summary>
     public static readonly AvailabilityState Initial = new([], []);

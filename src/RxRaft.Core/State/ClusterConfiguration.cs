@@ -14,13 +14,13 @@ public abstract record ClusterConfiguration
     /// Members that receive the log but do not vote (§4.2.1, non-voting members). No node is both voter and learner.
     /// </param>
     [Experimental("RXRAFT001")]
-    public sealed record Simple(Set<Ascending<NodeId>, NodeId> Voters, Set<Ascending<NodeId>, NodeId> Learners) : ClusterConfiguration
+    public sealed record Simple(NodeIds Voters, NodeIds Learners) : ClusterConfiguration
     {
         /// <summary>The voters as the set that the algorithm uses.</summary>
-        public new Set<Ascending<NodeId>, NodeId> Voters { get; init; } = Voters;
+        public new NodeIds Voters { get; init; } = Voters;
 
         /// <summary>The learners as the set that the algorithm uses.</summary>
-        public new Set<Ascending<NodeId>, NodeId> Learners { get; init; } = Learners;
+        public new NodeIds Learners { get; init; } = Learners;
     }
 
     /// <summary>
@@ -33,11 +33,11 @@ public abstract record ClusterConfiguration
     /// <remarks>§4.3.</remarks>
     [Experimental("RXRAFT001")]
     public sealed record Joint(
-        Set<Ascending<NodeId>, NodeId> OldVoters, Set<Ascending<NodeId>, NodeId> NewVoters, Set<Ascending<NodeId>, NodeId> Learners)
+        NodeIds OldVoters, NodeIds NewVoters, NodeIds Learners)
         : ClusterConfiguration
     {
         /// <summary>The learners of the new configuration, also those that are old voters.</summary>
-        public new Set<Ascending<NodeId>, NodeId> Learners { get; init; } = Learners;
+        public new NodeIds Learners { get; init; } = Learners;
     }
 
     /// <summary>
@@ -99,7 +99,7 @@ public abstract record ClusterConfiguration
     });
 
     /// <summary><see cref="Members"/> for the algorithm, without a copy.</summary>
-    internal Set<Ascending<NodeId>, NodeId> MemberSet => this switch
+    internal NodeIds MemberSet => this switch
     {
         Simple { Learners.IsEmpty: true } simple => simple.Voters,
         Simple simple => simple.Voters.Union(simple.Learners),
@@ -147,11 +147,11 @@ public abstract record ClusterConfiguration
         _ => throw Unreachable.Case(this),
     };
 
-    private static Set<Ascending<NodeId>, NodeId> AddDistinct(Set<Ascending<NodeId>, NodeId> voters, NodeId voter) =>
+    private static NodeIds AddDistinct(NodeIds voters, NodeId voter) =>
         voters.Contains(voter)
             ? throw new ArgumentException($"The voters contain {voter} twice: each node must have its own id", nameof(voters))
             : voters.TryAdd(voter);
 
-    private static string FormatLearners(Set<Ascending<NodeId>, NodeId> learners) =>
+    private static string FormatLearners(NodeIds learners) =>
         learners.IsEmpty ? "" : $", learners {TextFormat.Nodes(learners)}";
 }

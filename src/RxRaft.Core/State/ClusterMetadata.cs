@@ -15,7 +15,7 @@ namespace RxRaft.Protocol;
 [Experimental("RXRAFT001")]
 public sealed record ClusterMetadata(
     int LibraryLevel, ClusterIdentity Identity, Timeouts Timeouts, Map<Ascending<NodeId>, NodeId, DiskId> Disks,
-    Set<Ascending<NodeId>, NodeId> Removed)
+    NodeIds Removed)
 {
     /// <summary>The highest library level that this version of RxRaft understands.</summary>
     /// <remarks>
@@ -35,7 +35,7 @@ public sealed record ClusterMetadata(
     public IReadOnlyList<PartLevel> Parts { get; init => field = value.ToValueList(); } = ValueList<PartLevel>.Empty;
 
     /// <summary>Where the members can be reached, as far as that is known. For TCP, host:port; the algorithm only compares them.</summary>
-    public Map<Ascending<NodeId>, NodeId, string> Addresses { get; init; } = [];
+    public NodeAddresses Addresses { get; init; } = [];
 
     /// <summary>The members whose address has changed, or was set by an operator.</summary>
     public Map<Ascending<NodeId>, NodeId, AddressChange> AddressChanges { get; init; } = [];

@@ -17,7 +17,7 @@ public sealed record IdentityState(NodeMetadata Stored, DiscoveryState Discovery
     public MonotonicTime AlarmEnd { get; init; } = MonotonicTime.Never;
 
     /// <summary>The addresses of voters whose disks were replaced by entries that this node lacks.</summary>
-    public Map<Ascending<NodeId>, NodeId, string> ReplacedVoters { get; init; } = [];
+    public NodeAddresses ReplacedVoters { get; init; } = [];
 
     /// <summary>What the node says about itself.</summary>
     public NodeInfo Info => Stored.Info;

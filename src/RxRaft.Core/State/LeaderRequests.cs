@@ -72,7 +72,7 @@ public abstract record ReadRequest
 /// <remarks>§4.</remarks>
 [Experimental("RXRAFT001")]
 public sealed record PendingMembershipChange(
-    RequestId Request, Set<Ascending<NodeId>, NodeId> Voters, Set<Ascending<NodeId>, NodeId> Learners, MonotonicTime Deadline)
+    RequestId Request, NodeIds Voters, NodeIds Learners, MonotonicTime Deadline)
 {
     /// <summary>
     /// The round that checks whether the voters are reachable, directly before the joint configuration is appended;
@@ -83,7 +83,7 @@ public sealed record PendingMembershipChange(
     /// <summary>
     /// The voters that lacked the joint configuration when the leader returned to the old one; none unless it has done so.
     /// </summary>
-    public Option<Set<Ascending<NodeId>, NodeId>> RollbackCause { get; init; }
+    public Option<NodeIds> RollbackCause { get; init; }
 
     /// <summary>The address that the operator has given for a member.</summary>
     public Option<(NodeId Node, string Address)> Address { get; init; }

@@ -61,8 +61,8 @@ public sealed record Limits
     public int MaxSessions { get; init; } = 1_024;
 
     /// <summary>
-    /// The maximum number of streams whose name and count the cluster remembers for <c>ProposeResumable</c>. Further names are rejected until
-    /// others are forgotten. The setting of the proposing node counts. Default: 10,000.
+    /// The maximum number of streams whose name and count the cluster remembers for <c>ProposeResumable</c>. Further names are rejected
+    /// until others are forgotten. The setting of the proposing node counts. Default: 10,000.
     /// </summary>
     public int MaxNamedStreams { get; init; } = 10_000;
 

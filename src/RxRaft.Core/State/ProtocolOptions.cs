@@ -206,10 +206,10 @@ public sealed record ProtocolOptions(
         _ => throw Unreachable.Case(configuration),
     };
 
-    private static Seq<string> CheckNotEmpty(string name, Set<Ascending<NodeId>, NodeId> voters) =>
+    private static Seq<string> CheckNotEmpty(string name, NodeIds voters) =>
         voters.IsEmpty ? Seq1($"{name} is empty: a cluster needs at least one voter") : [];
 
-    private static Seq<string> CheckDisjoint(string name, Set<Ascending<NodeId>, NodeId> voters, Set<Ascending<NodeId>, NodeId> learners) =>
+    private static Seq<string> CheckDisjoint(string name, NodeIds voters, NodeIds learners) =>
         voters.Intersect(learners) is { IsEmpty: false } overlap
             ? Seq1($"{name} and Learners both contain {TextFormat.Nodes(overlap)}: a node is either voter or learner")
             : [];

@@ -9,7 +9,7 @@ internal static class Quorum
     /// <summary>Counts the votes of one set of voters.</summary>
     /// <param name="voters">The voters.</param>
     /// <param name="votes">For each node that has answered, whether it granted its vote. It may contain other nodes.</param>
-    public static VoteResult CountVotes(Set<Ascending<NodeId>, NodeId> voters, Map<Ascending<NodeId>, NodeId, bool> votes)
+    public static VoteResult CountVotes(NodeIds voters, Map<Ascending<NodeId>, NodeId, bool> votes)
     {
         var granted = 0;
         var rejected = 0;
@@ -35,7 +35,7 @@ internal static class Quorum
 
     /// <summary>Returns the largest value that a majority of the voters has reached.</summary>
     public static T GetQuorumValue<TArgument, T>(
-        Set<Ascending<NodeId>, NodeId> voters, Func<NodeId, TArgument, T> getValue, TArgument argument)
+        NodeIds voters, Func<NodeId, TArgument, T> getValue, TArgument argument)
         where T : struct, IComparable<T>
     {
         var (values, count) = (new T[voters.Count], 0);

@@ -18,7 +18,7 @@ public readonly record struct StateDigest(LogIndex Index, ulong Schema, ulong Va
 [Experimental("RXRAFT001")]
 public sealed record StateCheckState(
     MonotonicTime LastCheckTime, LogPosition LastAppended, Map<Ascending<NodeId>, NodeId, StateDigest> Digests,
-    Set<Ascending<NodeId>, NodeId> Different)
+    NodeIds Different)
 {
     /// <summary>The state before the first check.</summary>
     public static readonly StateCheckState Initial = new(MonotonicTime.Zero, LogPosition.Zero, [], []);

@@ -87,7 +87,7 @@ public abstract record Input
 
     /// <summary>The members that the transport cannot reach have changed.</summary>
     /// <param name="Unreachable">All members to which it has had no connection for some seconds.</param>
-    public sealed record ReachabilityChanged(Set<Ascending<NodeId>, NodeId> Unreachable) : Input;
+    public sealed record ReachabilityChanged(NodeIds Unreachable) : Input;
 
     /// <summary>The node's process is about to stop, so the node must not become the leader any more.</summary>
     /// <param name="Request">Ends in an <see cref="Effect.Answer"/>.</param>

@@ -20,6 +20,7 @@ public sealed class LeaseKeeper : IDisposable
     private readonly ReducerRunner<LeaseSchedule, LeaseInput, LeaseEffect> runner;
     private readonly LeaseConnection connection;
     private readonly IScheduler scheduler;
+    private readonly TimeEnvironment time;
     private readonly IStopwatch clock;
     private long lastNumber;
     private bool isDisposed;
@@ -28,6 +29,7 @@ public sealed class LeaseKeeper : IDisposable
         LeaseConnection connection, Guid holder, string process, LeaseOptions options, int renewalsPerLifetime, IScheduler scheduler)
     {
         (this.connection, this.scheduler, Holder, Process, Lifetime) = (connection, scheduler, holder, process, options.Lifetime);
+        time = TimeEnvironment.Of(scheduler);
         clock = scheduler.StartStopwatch();
         var schedule = LeaseSchedule.Create(options.Lifetime, options.ClockDriftBound, renewalsPerLifetime);
         runner = new(scheduler, () => Now, schedule, CreateTick, Execute);
@@ -44,6 +46,9 @@ public sealed class LeaseKeeper : IDisposable
 
     /// <summary>The highest fencing token of its leases so far, or 0. For <see cref="LeaseTable.FindTokenProblem"/>.</summary>
     public long SeenToken => Schedule.SeenToken;
+
+    /// <summary>Whether a caller may block its thread until the cluster answers. False in virtual time, which has only one.</summary>
+    public bool CanBlock => time.HasThreads;
 
     internal LeaseSchedule Schedule => runner.State;
 
@@ -117,9 +122,8 @@ public sealed class LeaseKeeper : IDisposable
         if (Schedule.Leases.Find(number).Case is not LocalLease lease) return Task.CompletedTask;
 
         // The caller must not continue on the thread that renews.
-        var options = scheduler is LocalScheduler ? TaskContinuationOptions.None : TaskContinuationOptions.ExecuteSynchronously;
         return RenewInLogAsync([new(number, lease.Token)], cancellationToken)
-            .ContinueWith(static renewal => renewal, CancellationToken.None, options, TaskScheduler.Default)
+            .ContinueWith(static renewal => renewal, CancellationToken.None, time.CallerContinuation, TaskScheduler.Default)
             .Unwrap()
             .WaitAsync(cancellationToken);
     }
@@ -154,11 +158,7 @@ public sealed class LeaseKeeper : IDisposable
 
     private void ReportLoss(LeaseHandle[] lost, string reason)
     {
-        // In virtual time the callbacks run at once, because another thread would leave that time.
-        var sources = System.Array.ConvertAll(lost, handle => handle.LostSource);
-        if (scheduler is LocalScheduler) LostTokens.Cancel(sources);
-        else System.Array.ForEach(sources, source => source.Cancel());
-
+        time.CancelLostTokens(System.Array.ConvertAll(lost, handle => handle.LostSource));
         foreach (var handle in lost)
             if (handles.TryRemove(handle.Id.Number, out _)) handle.OnLost(reason);
     }

@@ -61,7 +61,8 @@ internal sealed class LeaderServiceHost<T>(
         {
             var scope = scopeFactory.CreateAsyncScope();
             await using (scope.ConfigureAwait(false))               // an exception of Dispose is a failure of the service too
-                await scope.ServiceProvider.GetRequiredService<T>().ExecuteAsync(leadership.Term.ToFencingToken(), leadershipLost).ConfigureAwait(false);
+                await scope.ServiceProvider.GetRequiredService<T>().ExecuteAsync(leadership.Term.ToFencingToken(), leadershipLost)
+                    .ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (leadershipLost.IsCancellationRequested)
         {

@@ -51,7 +51,7 @@ internal sealed class ShutdownTransfer(
     /// None if this node is not the leader, if all voters were tried, or if the leader has no contact to a quorum, which could
     /// not elect another leader.
     /// </returns>
-    internal static Option<NodeId> SelectTarget(NodeState state, Set<Ascending<NodeId>, NodeId> tried) =>
+    internal static Option<NodeId> SelectTarget(NodeState state, NodeIds tried) =>
         state.Role is Role.Leader leader && state.Now - leader.LastQuorumContact < state.Options.MinElectionTimeout
             ? toSeq(leader.Followers.AsEnumerable()
                 .Where(follower => follower.Value is not FollowerProgress.Excluded

@@ -50,7 +50,7 @@ internal sealed record AvailabilityReport(ulong[][] VoterGroups, Dictionary<ulon
         : reply.Availability?.Problems.TryGetValue(voter.Value, out var own) == true ? own
         : null;
 
-    private static ulong[] ToNumbers(Set<Ascending<NodeId>, NodeId> nodes) => [.. nodes.AsEnumerable().Select(node => node.Value)];
+    private static ulong[] ToNumbers(NodeIds nodes) => [.. nodes.AsEnumerable().Select(node => node.Value)];
 
-    private static Set<Ascending<NodeId>, NodeId> ToNodes(ulong[] ids) => NodeSet.From(ids.Select(id => new NodeId(id)));
+    private static NodeIds ToNodes(ulong[] ids) => NodeSet.From(ids.Select(id => new NodeId(id)));
 }

@@ -6,7 +6,7 @@ namespace RxRaft.Hosting;
 /// <param name="All">The reply of the asking node, then those of its cluster. Each has a status.</param>
 /// <param name="Late">The peers that have a connection, but have not replied in time.</param>
 /// <param name="MaxSilence">A member that no node has heard for this time is silent.</param>
-internal sealed record StatusReplies(OperatorReply[] All, Set<Ascending<NodeId>, NodeId> Late, TimeSpan MaxSilence)
+internal sealed record StatusReplies(OperatorReply[] All, NodeIds Late, TimeSpan MaxSilence)
 {
     /// <summary>The reply of the leader, or else of one of its followers, or else of a member.</summary>
     public OperatorReply Best => All.Where(reply => reply.Status!.Leader is not null)

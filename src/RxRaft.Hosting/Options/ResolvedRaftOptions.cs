@@ -1,5 +1,4 @@
 using System.Linq;
-using System.Net;
 
 namespace RxRaft.Hosting;
 
@@ -54,19 +53,19 @@ internal sealed record ResolvedRaftOptions(
                 $"{nameof(options.Id)} is missing: set it or {nameof(options.IdFromHostName)}"),
         };
 
-    private static Validation<string, Map<Ascending<NodeId>, NodeId, EndPoint>> ParsePeers(RaftOptions options)
+    private static Validation<string, NodeEndPoints> ParsePeers(RaftOptions options)
     {
         if (options.Peers.Count == 0)
-            return Fail<string, Map<Ascending<NodeId>, NodeId, EndPoint>>(
+            return Fail<string, NodeEndPoints>(
                 $"{nameof(options.Peers)} is empty: it must have the address of every node, including this one");
 
-        return toSeq(options.Peers).Fold(Success<string, Map<Ascending<NodeId>, NodeId, EndPoint>>([]), (parsed, peer) =>
+        return toSeq(options.Peers).Fold(Success<string, NodeEndPoints>([]), (parsed, peer) =>
             (parsed, OptionParsing.ParseId(peer.Key), OptionParsing.ParseAddress($"{nameof(options.Peers)}:{peer.Key}", peer.Value))
             .Apply((addresses, id, address) => (Addresses: addresses, Id: id, Address: address))
             .Bind(next => next.Addresses.ContainsKey(next.Id)
-                ? Fail<string, Map<Ascending<NodeId>, NodeId, EndPoint>>(
+                ? Fail<string, NodeEndPoints>(
                     $"{nameof(options.Peers)} has {next.Id} twice, also as '{peer.Key}'")
-                : Success<string, Map<Ascending<NodeId>, NodeId, EndPoint>>(next.Addresses.Add(next.Id, next.Address))));
+                : Success<string, NodeEndPoints>(next.Addresses.Add(next.Id, next.Address))));
     }
 
     private static Validation<string, Option<TlsOptions>> LoadTls(TlsOptions? tls) =>

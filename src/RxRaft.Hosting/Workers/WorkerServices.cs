@@ -19,7 +19,7 @@ internal sealed record WorkerServices(
     public Counter<long>? Failures { get; init; }
 
     /// <summary>Runs the work on partitions. It may block for ever, so it must not take the threads that its cancellation needs.</summary>
-    public ObserverScheduler WorkThreads => Threads.IsConcurrent ? ObserverThreads.ForHandlers : Threads;
+    public ObserverScheduler WorkThreads => Threads.Handlers;
 
     /// <summary>Observes a query, and begins again after the rejections that a condition accepts.</summary>
     public IObservable<T> Observe<TArgument, T>(

@@ -70,7 +70,7 @@ internal static class NodeStateComparison
     private static IEnumerable<(string Path, string Text)> GetFields(string path, Type type, object? value)
     {
         if (value is null) return [(path, "none")];
-        if (value is ClusterConfiguration or Set<Ascending<NodeId>, NodeId> or LogPosition or RequestId
+        if (value is ClusterConfiguration or NodeIds or LogPosition or RequestId
             || TreeCodec.For(type).GetParts(value) is not { } parts)
             return [(path, FormatValue(value))];
 
@@ -88,7 +88,7 @@ internal static class NodeStateComparison
     {
         TimeSpan span => TextFormat.Milliseconds(span),
         ReadOnlyMemory<byte> bytes => TextFormat.Invariant($"{bytes.Length} bytes"),
-        Set<Ascending<NodeId>, NodeId> nodes => TextFormat.Nodes(nodes),
+        NodeIds nodes => TextFormat.Nodes(nodes),
         IFormattable number => number.ToString(null, CultureInfo.InvariantCulture),
         _ => value.ToString() ?? "",
     };

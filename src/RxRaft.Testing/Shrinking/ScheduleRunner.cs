@@ -15,7 +15,7 @@ internal sealed class ScheduleRunner : IClusterView
     private readonly List<SimulationEvent> events = [];
     private readonly List<(ScheduleEvent Event, int FirstResult)> appliedEvents = [];
     private readonly Dictionary<NodeId, ScheduleEvent.NodeStart> lastStarts = [];
-    private Set<Ascending<NodeId>, NodeId> nodesWithLostStorage = [];
+    private NodeIds nodesWithLostStorage = [];
     private List<(MessageOrigin Origin, NodeId From, NodeId To)> undeliveredMessages = [];
     private int lastEventNumber;
 

@@ -224,7 +224,8 @@ internal sealed class ClusterProperties(IClusterView cluster)
         if (term <= lastCommitTerm) return;
 
         lastCommitTerm = term;
-        var readers = cluster.LeaseHolders.Map(cluster.GetState).Filter(holder => holder.Options.UseLeaseReads && holder.CurrentTerm < term);
+        var readers = cluster.LeaseHolders.Map(cluster.GetState)
+            .Filter(holder => holder.Options.UseLeaseReads && holder.CurrentTerm < term);
         Require("Lease Read Safety", readers.IsEmpty,
             () => $"{committer.Self} committed entries in {term} while {readers[0].Self} served lease reads");
     }

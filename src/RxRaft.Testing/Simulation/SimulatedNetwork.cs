@@ -19,7 +19,7 @@ public sealed class SimulatedNetwork
     private readonly Map<Ascending<NodeId>, NodeId, Subject<NodeId>> refusals, busyLinks;
     private readonly Action<SimulationEvent> publishEvent;
     private ImmutableHashSet<(NodeId From, NodeId To)> cutLinks = [];
-    private Set<Ascending<NodeId>, NodeId> isolatedNodes = [];
+    private NodeIds isolatedNodes = [];
     private ImmutableSortedSet<string> isolatedClients = ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
     private readonly Dictionary<(NodeId From, NodeId To), TimeSpan> lastArrivals = [];
 
@@ -114,7 +114,7 @@ public sealed class SimulatedNetwork
     internal ITransport CreateTransport(NodeId node, IObservable<Unit>? processEnded = null) =>
         new NodeTransport(this, node, processEnded);
 
-    private void UpdateLinks(ImmutableHashSet<(NodeId, NodeId)> links, Set<Ascending<NodeId>, NodeId> nodes, string description)
+    private void UpdateLinks(ImmutableHashSet<(NodeId, NodeId)> links, NodeIds nodes, string description)
     {
         if (links.SetEquals(cutLinks) && nodes.Equals(isolatedNodes)) return;
 

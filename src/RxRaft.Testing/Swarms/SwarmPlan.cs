@@ -141,7 +141,7 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
         };
     }
 
-    private static Set<Ascending<NodeId>, NodeId> CreateNewMembers(int size, int count) =>
+    private static NodeIds CreateNewMembers(int size, int count) =>
         NodeSet.From(Range(size + 1, count).Map(id => new NodeId((ulong)id)));
 
     private static FaultKinds ChooseFaultKinds(SeededRandom random) => new()

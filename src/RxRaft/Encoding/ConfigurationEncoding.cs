@@ -6,8 +6,8 @@ namespace RxRaft.Transport;
 internal static class ConfigurationEncoding
 {
     /// <summary>Returns the members of a configuration. Only a joint configuration has next voters.</summary>
-    private static (Set<Ascending<NodeId>, NodeId> Voters, Set<Ascending<NodeId>, NodeId> NextVoters,
-        Set<Ascending<NodeId>, NodeId> Learners) GetMembers(ClusterConfiguration configuration) => configuration switch
+    private static (NodeIds Voters, NodeIds NextVoters,
+        NodeIds Learners) GetMembers(ClusterConfiguration configuration) => configuration switch
         {
             ClusterConfiguration.Simple(var voters, var learners) => (voters, NodeSet.Empty, learners),
             ClusterConfiguration.Joint(var oldVoters, var nextVoters, var learners) => (oldVoters, nextVoters, learners),
@@ -23,13 +23,13 @@ internal static class ConfigurationEncoding
         .Match(configuration => configuration, problem => throw new InvalidFrameException($"Invalid configuration: {problem}"));
 
     /// <summary>Appends the ids of some nodes, in ascending order.</summary>
-    public static void WriteNodes(RepeatedField<ulong> destination, Set<Ascending<NodeId>, NodeId> nodes)
+    public static void WriteNodes(RepeatedField<ulong> destination, NodeIds nodes)
     {
         foreach (var node in nodes) destination.Add(node.Value);
     }
 
     /// <summary>Reads a set of node ids. Ignores duplicates.</summary>
-    public static Set<Ascending<NodeId>, NodeId> ReadSet(RepeatedField<ulong> source) =>
+    public static NodeIds ReadSet(RepeatedField<ulong> source) =>
         NodeSet.From(source.Map(id => new NodeId(id)));
 
     /// <summary>Converts a configuration with its metadata.</summary>

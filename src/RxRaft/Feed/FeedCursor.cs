@@ -29,8 +29,7 @@ internal sealed class FeedCursor<TState, TCommand, TResult> : IDisposable
     /// <exception cref="RaftRequestException">There is no room for another subscriber.</exception>
     public FeedCursor(NodeFeed<TState, TCommand, TResult> feed, FeedPosition? after)
     {
-        // A simulation must not depend on its machine.
-        if (feed.Observers.IsConcurrent) FeedAdmission.CheckProcess(ProcessHeadroom.FindShortage);
+        FeedAdmission.CheckProcess(feed.Observers.FindShortage);
         this.feed = feed;
         Position = after;
         if (after is null) start = feed.Window.Latest;

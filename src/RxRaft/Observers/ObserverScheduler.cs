@@ -9,6 +9,12 @@ internal abstract class ObserverScheduler
     /// <summary>A coarse clock in milliseconds, which tells whether an observer is slow.</summary>
     public virtual long TickCount => Environment.TickCount64;
 
+    /// <summary>Runs code that may block for ever. It must not take the threads that its own cancellation needs.</summary>
+    public virtual ObserverScheduler Handlers => this;
+
+    /// <summary>Says why the process has no room for more work; null if it has. A simulation must not depend on its machine.</summary>
+    public virtual string? FindShortage(Headroom headroom) => null;
+
     /// <summary>Runs an action as soon as possible. It needs no thread pool, and waits only briefly for actions that block.</summary>
     /// <param name="action">Must not throw.</param>
     public abstract void Run(Action action);

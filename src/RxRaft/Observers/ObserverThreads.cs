@@ -71,6 +71,10 @@ internal sealed class ObserverThreads : ObserverScheduler
 
     public override bool IsConcurrent => true;
 
+    public override ObserverScheduler Handlers => ForHandlers;
+
+    public override string? FindShortage(Headroom headroom) => ProcessHeadroom.FindShortage(headroom);
+
     public override void Run(Action action)
     {
         lock (gate)

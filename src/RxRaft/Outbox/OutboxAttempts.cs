@@ -19,13 +19,8 @@ internal sealed class OutboxAttempts<T>(NodeRuntime node, Term term, TimeSpan ti
     /// <summary>Gets the key, the number of the attempt, and its failure.</summary>
     public required Action<string, int, Exception> OnFailure { get; init; }
 
-    public void Start(OutboxAttempt<T> attempt, Action<OutboxEvent.AttemptEnded> onEnded)
-    {
-        if (node.Threads.Observers.IsConcurrent) new HandlerContext(ObserverThreads.ForHandlers).Post(_ => Run(), null);
-        else node.Threads.LeaderWork.Schedule(Run);
-
-        void Run() => _ = RunAsync(attempt, onEnded);
-    }
+    public void Start(OutboxAttempt<T> attempt, Action<OutboxEvent.AttemptEnded> onEnded) =>
+        node.Threads.StartHandler(() => _ = RunAsync(attempt, onEnded));
 
     private async Task RunAsync(OutboxAttempt<T> attempt, Action<OutboxEvent.AttemptEnded> onEnded)
     {
@@ -74,8 +69,8 @@ internal sealed class OutboxAttempts<T>(NodeRuntime node, Term term, TimeSpan ti
         // Many handlers catch their cancellation and return, so such a return does not show that the work is done.
         if (cancellation.IsCancellationRequested)
         {
-            throw new TimeoutException(
-                $"The handler returned after its timeout of {timeout}. Its work may be done, and will be repeated: raise OutboxOptions.Timeout");
+            throw new TimeoutException($"The handler returned after its timeout of {timeout}. "
+                + "Its work may be done, and will be repeated: raise OutboxOptions.Timeout");
         }
 
         void Cancel() => node.Threads.Observers.Run(() => LostTokens.CancelAndIgnoreFailures(cancellation));
@@ -89,17 +84,5 @@ internal sealed class OutboxAttempts<T>(NodeRuntime node, Term term, TimeSpan ti
             static failed => failed.Exception, CancellationToken.None,
             TaskContinuationOptions.OnlyOnFaulted | TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
         return removal.WaitAsync(leaseLost);
-    }
-
-    /// <summary>Brings the code after an <c>await</c> of a handler back to the handlers' threads, because it may block, too.</summary>
-    private sealed class HandlerContext(ObserverScheduler threads) : SynchronizationContext
-    {
-        public override void Post(SendOrPostCallback d, object? state) => threads.Run(() =>
-        {
-            SetSynchronizationContext(this);        // the thread removes it after each action
-            d(state);
-        });
-
-        public override SynchronizationContext CreateCopy() => this;
     }
 }

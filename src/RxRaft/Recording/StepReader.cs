@@ -54,7 +54,7 @@ internal sealed class StepReader(int maxItems)
             Kind.LinkBusy => new Input.LinkBusy(new(step.NodeId)),
             Kind.ForeignPeerFound => new Input.ForeignPeerFound(new(step.NodeId)),
             Kind.DamageChanged => new Input.DamageChanged(TreeCodec.Read<DamagedFiles>(step.Value ?? new())),
-            Kind.ReachabilityChanged => new Input.ReachabilityChanged(TreeCodec.Read<Set<Ascending<NodeId>, NodeId>>(step.Value ?? new())),
+            Kind.ReachabilityChanged => new Input.ReachabilityChanged(TreeCodec.Read<NodeIds>(step.Value ?? new())),
             Kind.DiskSpaceChanged => new Input.DiskSpaceChanged(TreeCodec.Read<DiskSpace>(step.Value ?? new())),
             Kind.SnapshotChunkEnded => ReadChunkResult(step),
             Kind.Applied => new Input.Applied(new(step.Index)),

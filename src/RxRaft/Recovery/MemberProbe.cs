@@ -43,7 +43,7 @@ internal static class MemberProbe
             .Concat(known.SelectMany(addresses => addresses.AsEnumerable())).Distinct();
 
     private static async Task<Seq<string>> RequireSilenceAsync(
-        Set<Ascending<NodeId>, NodeId> members, (NodeId Node, string Address)[] targets, ProbeOptions options, string advice,
+        NodeIds members, (NodeId Node, string Address)[] targets, ProbeOptions options, string advice,
         CancellationToken cancellationToken)
     {
         var warnings = await Task.WhenAll(

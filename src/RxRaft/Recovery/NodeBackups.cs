@@ -52,7 +52,8 @@ public static class NodeBackups
             }
 
             // The snapshot is not stored yet, or has just been replaced.
-            await node.Runtime.Clients.WaitBeforeRetry(deadline, failures: 1, mayHaveEffect: false, cancellationToken).ConfigureAwait(false);
+            await node.Runtime.Clients.WaitBeforeRetry(deadline, failures: 1, mayHaveEffect: false, cancellationToken)
+                .ConfigureAwait(false);
         }
     }
 

@@ -10,7 +10,7 @@ namespace RxRaft;
 internal interface IReplyReceiver
 {
     /// <summary>In the ticks of <see cref="IEventLoop.Time"/>.</summary>
-    long Deadline { get; }
+    Deadline Deadline { get; }
 
     /// <summary>Not called when the connection ends.</summary>
     void OnReply(Reply reply);
@@ -28,7 +28,7 @@ internal sealed class NodeConnection : IDisposable
     private readonly RequestWindow window;
     private readonly Lock gate = new();
     private readonly Dictionary<ulong, IReplyReceiver> receivers = [];
-    private (long Deadline, IDisposable? Timer) nextCheck = (RequestTimeouts.Never, null);      // one timer for all requests
+    private (Deadline Deadline, IDisposable? Timer) nextCheck = (Deadline.Never, null);      // one timer for all requests
     private ulong lastId;
     private long elapsedTicks;
     private Status? lastStatus;
@@ -115,12 +115,12 @@ internal sealed class NodeConnection : IDisposable
     /// <summary>Notifies the receivers whose deadlines have passed. Call it when a deadline has become earlier.</summary>
     public void EndOverdueRequests()
     {
-        var (now, overdue) = (Loop.Time.SinceStart.Ticks, new List<IReplyReceiver>());
+        var (now, overdue) = (Loop.Time, new List<IReplyReceiver>());
         lock (gate)
         {
-            nextCheck.Deadline = RequestTimeouts.Never;
+            nextCheck.Deadline = Deadline.Never;
             foreach (var receiver in receivers.Values)
-                if (receiver.Deadline <= now) overdue.Add(receiver);
+                if (receiver.Deadline.HasPassed(now)) overdue.Add(receiver);
                 else ScheduleCheck(receiver.Deadline);
         }
 
@@ -229,18 +229,18 @@ internal sealed class NodeConnection : IDisposable
     }
 
     /// <summary>Makes sure that the receivers are checked at a deadline, or earlier. Call it within the lock.</summary>
-    private void ScheduleCheck(long deadline)
+    private void ScheduleCheck(Deadline deadline)
     {
-        if (deadline >= nextCheck.Deadline) return;
+        if (deadline.At >= nextCheck.Deadline.At) return;
 
         nextCheck.Timer?.Dispose();
-        var delay = Durations.Max(TimeSpan.FromMilliseconds(1), new TimeSpan(deadline) - Loop.Time.SinceStart);
+        var delay = Durations.Max(TimeSpan.FromMilliseconds(1), deadline.At - Loop.Time);
         nextCheck = (deadline, Loop.Schedule(delay, EndOverdueRequests));
     }
 
     private sealed class CallbackReceiver(Action<Reply> onReply) : IReplyReceiver
     {
-        public long Deadline => RequestTimeouts.Never;
+        public Deadline Deadline => Deadline.Never;
 
         public void OnReply(Reply reply) => onReply(reply);
 

@@ -30,7 +30,7 @@ internal sealed class RemoteChannel<TState, TCommand, TResult>(RequestSender sen
         };
     }
 
-    public Task<RequestOutcome<ClientSession>> OpenSession(bool isOrdered, long deadline, CancellationToken cancellationToken)
+    public Task<RequestOutcome<ClientSession>> OpenSession(bool isOrdered, Deadline deadline, CancellationToken cancellationToken)
     {
         var caller = new AwaitedRequest<ClientSession>(request: default) { Deadline = deadline, CancellationToken = cancellationToken };
         sender.Send(new() { OpenSession = new() { IsOrdered = isOrdered } }, DecodeSession, caller);
@@ -38,7 +38,7 @@ internal sealed class RemoteChannel<TState, TCommand, TResult>(RequestSender sen
     }
 
     public Task<RequestOutcome<long>> ClaimStream(
-        Payload.ClaimStream claim, ulong clusterIdentity, long deadline, CancellationToken cancellationToken)
+        Payload.ClaimStream claim, ulong clusterIdentity, Deadline deadline, CancellationToken cancellationToken)
     {
         var caller = new AwaitedRequest<long>(request: default) { Deadline = deadline, CancellationToken = cancellationToken };
         var message = new Claim

@@ -27,5 +27,5 @@ internal static class RemoteObservations
         Observable.Create<Reply>(observer => node.Send(request, observer.OnNext))
             .TakeWhile(reply => !reply.HasRetry && !reply.HasUnknown)
             .RepeatWhen(ends => ends.SelectMany((_, earlier) =>
-                Observable.Timer(sender.GetPause(RequestTimeouts.Never, earlier + 1), sender.Pool.Loop)));
+                Observable.Timer(sender.GetPause(Deadline.Never, earlier + 1), sender.Pool.Loop)));
 }

@@ -8,7 +8,6 @@ namespace RxRaft;
 /// <summary>Sends single attempts of a client's requests to the best node. Thread-safe.</summary>
 /// <remarks>
 /// §6.2. Attempts and pauses end on the client's loop: see <see cref="IRequestChannel.CallerTaskOptions"/> for where a caller continues.
-/// Deadlines are in the ticks of <see cref="IEventLoop.Time"/>.
 /// </remarks>
 internal sealed class RequestSender(RaftClientOptions options, ClientVersion version, ConnectionPool? sharedPool = null)
     : IRequestChannel, IAsyncDisposable
@@ -43,7 +42,7 @@ internal sealed class RequestSender(RaftClientOptions options, ClientVersion ver
 
     public TaskCreationOptions CallerTaskOptions => Network.CallerTaskOptions;
 
-    private long Now => pool.Loop.Time.SinceStart.Ticks;
+    private MonotonicTime Now => pool.Loop.Time;
 
     /// <summary>Returns a sender that uses the connections of this one, and ends with it.</summary>
     public RequestSender ForPart(Part part) => new(options, version, pool) { Part = part };
@@ -67,10 +66,10 @@ internal sealed class RequestSender(RaftClientOptions options, ClientVersion ver
 
     public void RunContinuation(IThreadPoolWorkItem continuation) => Network.RunContinuation(continuation);
 
-    public long CreateDeadline() =>
-        RequestTimeouts.FindLimit(options.RequestTimeout) is { } timeout ? Now + timeout.Ticks : RequestTimeouts.Never;
+    public Deadline CreateDeadline() =>
+        RequestTimeouts.FindLimit(options.RequestTimeout) is { } timeout ? new(Now + timeout) : Deadline.Never;
 
-    public bool HasPassed(long deadline) => Now >= deadline;
+    public bool HasPassed(Deadline deadline) => deadline.HasPassed(Now);
 
     public void ThrowIfClosed(CancellationToken cancellationToken)
     {
@@ -78,11 +77,11 @@ internal sealed class RequestSender(RaftClientOptions options, ClientVersion ver
         ObjectDisposedException.ThrowIf(Closed.IsCancellationRequested, typeof(RemoteClient));
     }
 
-    public TimeSpan GetPause(long deadline, int failures) =>
-        RetryPace.GetPause(failures, pool.Loop.Time - Route.Since, timeLeft: new(deadline - Now), Network.CreateRandomness());
+    public TimeSpan GetPause(Deadline deadline, int failures) =>
+        RetryPace.GetPause(failures, pool.Loop.Time - Route.Since, timeLeft: deadline.At - Now, Network.CreateRandomness());
 
     /// <summary>Waits a little longer after each failure, but not when there is a better node.</summary>
-    public async Task Pause(long deadline, int failures, CancellationToken cancellationToken)
+    public async Task Pause(Deadline deadline, int failures, CancellationToken cancellationToken)
     {
         var ended = new TaskCompletionSource();
         using var wake = CancellationTokenSource.CreateLinkedTokenSource(Route.Replaced, Closed, cancellationToken);
@@ -181,11 +180,11 @@ internal sealed class RequestSender(RaftClientOptions options, ClientVersion ver
         : IReplyReceiver
     {
         private readonly ulong id = route.Connection!.CreateId();
-        private readonly long deadline = caller.Deadline;
+        private readonly Deadline deadline = caller.Deadline;
         private CancellationTokenRegistration cancellation;
 
         /// <remarks>It passes when the route is replaced, which also happens when the client is disposed.</remarks>
-        public long Deadline => route.Replaced.IsCancellationRequested ? 0 : deadline;
+        public Deadline Deadline => route.Replaced.IsCancellationRequested ? Deadline.Passed : deadline;
 
         public void Start()
         {

@@ -10,7 +10,6 @@ internal sealed class ClientRequests : IRequestChannel
 {
     private readonly LocalNodeView node;
     private readonly IRequestThreads threads;
-    private readonly Action<IThreadPoolWorkItem> runContinuation;
     private readonly Action<Input> report;
     private readonly RetryPauses retryPauses;
     private readonly CancellationTokenSource closed;
@@ -27,19 +26,19 @@ internal sealed class ClientRequests : IRequestChannel
         LocalNodeView node, RequestQueue queue, IRequestThreads threads, IRequestThreads internalThreads, RequestIdGenerator ids,
         TimeSpan? timeout, TimeSpan maxPause, Action<Input> report)
     {
-        (this.node, this.threads, runContinuation, closed) = (node, threads, threads.RunContinuation, new());
+        (this.node, this.threads, closed) = (node, threads, new());
         (Queue, Ids, this.report) = (queue, ids, report);
-        Pending = new PendingRequests(runContinuation, queue.WaitingClients);
+        Pending = new PendingRequests(threads, queue.WaitingClients);
         Timeouts = new RequestTimeouts(timeout, Pending, node.DescribeDelay);
-        retryPauses = new RetryPauses(maxPause, () => node.Now, threads.Timers, runContinuation);
+        retryPauses = new RetryPauses(maxPause, () => node.Now, threads.Timers, threads);
         Internal = new(this, internalThreads, maxPause);
     }
 
     private ClientRequests(ClientRequests shared, IRequestThreads threads, TimeSpan maxPause)
     {
-        (node, this.threads, runContinuation, closed) = (shared.node, threads, threads.RunContinuation, shared.closed);
+        (node, this.threads, closed) = (shared.node, threads, shared.closed);
         (Queue, Ids, Pending, Timeouts, report) = (shared.Queue, shared.Ids, shared.Pending, shared.Timeouts, shared.report);
-        retryPauses = new RetryPauses(maxPause, () => node.Now, threads.Timers, runContinuation);
+        retryPauses = new RetryPauses(maxPause, () => node.Now, threads.Timers, threads);
         Internal = this;
     }
 
@@ -62,13 +61,13 @@ internal sealed class ClientRequests : IRequestChannel
     /// <summary>Submits one attempt of a command of a caller in this process. The command gets the outcome.</summary>
     public void Propose<TResult>(ClientCommand<TResult> command, IdempotencyKey? key)
     {
-        command.BeginWait(Pending, runContinuation);
+        command.BeginWait(Pending, threads);
         EndIfRefusedOrCancelled(command, isQueued: Queue.TryAdd(command, key, Pending));
         ProcessQueue();
     }
 
     /// <summary>Submits one attempt to append an entry, and waits for its outcome.</summary>
-    public Task<RequestOutcome<T>> Propose<T>(Payload payload, long deadline, CancellationToken cancellationToken)
+    public Task<RequestOutcome<T>> Propose<T>(Payload payload, Deadline deadline, CancellationToken cancellationToken)
     {
         var attempt = new AwaitedRequest<T>(new Proposal(payload).Request) { Deadline = deadline, CancellationToken = cancellationToken };
         Enqueue(attempt, payload);
@@ -79,7 +78,7 @@ internal sealed class ClientRequests : IRequestChannel
     /// <summary>Queues one attempt to append an entry. Call <see cref="ProcessQueue"/> after the last one.</summary>
     public void Enqueue<T>(PendingRequest<T> attempt, Payload payload)
     {
-        attempt.BeginWait(Pending, runContinuation);
+        attempt.BeginWait(Pending, threads);
         var isPending = Pending.TryAdd(attempt);
         if (isPending) Queue.Add(payload, attempt, Pending);
         EndIfRefusedOrCancelled(attempt, isPending);
@@ -91,7 +90,7 @@ internal sealed class ClientRequests : IRequestChannel
     /// <summary>Submits one attempt to open a session, and waits for its outcome.</summary>
     /// <param name="part">The state machine that the session is for.</param>
     public async Task<RequestOutcome<SessionId>> OpenSession(
-        string part, bool isOrdered, long deadline, CancellationToken cancellationToken)
+        string part, bool isOrdered, Deadline deadline, CancellationToken cancellationToken)
     {
         // Only a node that is current can tell that a part is not active.
         if (node.State.CommittedMetadata.FindPartNumber(part).IsNone
@@ -113,14 +112,14 @@ internal sealed class ClientRequests : IRequestChannel
     }
 
     /// <summary>Submits one attempt to claim a stream, with the limit of this node, and waits for its outcome.</summary>
-    public Task<RequestOutcome<long>> ClaimStream(Payload.ClaimStream claim, long deadline, CancellationToken cancellationToken) =>
+    public Task<RequestOutcome<long>> ClaimStream(Payload.ClaimStream claim, Deadline deadline, CancellationToken cancellationToken) =>
         Propose<long>(claim with { MaxStreams = node.State.Options.Limits.MaxNamedStreams }, deadline, cancellationToken);
 
     /// <summary>Submits one attempt of a linearizable read, and waits for its outcome.</summary>
-    public Task<RequestOutcome<T>> Read<T>(Func<T> read, long deadline, CancellationToken cancellationToken)
+    public Task<RequestOutcome<T>> Read<T>(Func<T> read, Deadline deadline, CancellationToken cancellationToken)
     {
         var attempt = new PendingRead<T>(Ids.Next(), read) { Deadline = deadline, CancellationToken = cancellationToken };
-        attempt.BeginWait(Pending, runContinuation);
+        attempt.BeginWait(Pending, threads);
         var isPending = Pending.TryAdd(attempt);
         if (isPending) Queue.AddRead(attempt.Request);
         EndIfRefusedOrCancelled(attempt, isPending);
@@ -129,21 +128,21 @@ internal sealed class ClientRequests : IRequestChannel
     }
 
     /// <summary>Submits one attempt of a linearizable read that reads nothing. After it, the node is known to be current.</summary>
-    public Task<RequestOutcome<bool>> Confirm(long deadline, CancellationToken cancellationToken) =>
+    public Task<RequestOutcome<bool>> Confirm(Deadline deadline, CancellationToken cancellationToken) =>
         Read(static () => true, deadline, cancellationToken);
 
     public void RunContinuation(IThreadPoolWorkItem continuation) => threads.RunContinuation(continuation);
 
-    public long CreateDeadline() => Timeouts.CreateDeadline();
+    public Deadline CreateDeadline() => Timeouts.CreateDeadline();
 
-    public bool HasPassed(long deadline) => Timeouts.HasPassed(deadline);
+    public bool HasPassed(Deadline deadline) => Timeouts.HasPassed(deadline);
 
     public string DescribeDelay() => node.DescribeDelay();
 
     public void ThrowIfClosed(CancellationToken cancellationToken) => node.ThrowIfStopped(cancellationToken);
 
     /// <summary>Waits for a heartbeat interval. Returns earlier if the node finds a leader, or stops.</summary>
-    public Task Pause(long deadline, int failures, CancellationToken cancellationToken) => node.State is { HasLeft: true } state
+    public Task Pause(Deadline deadline, int failures, CancellationToken cancellationToken) => node.State is { HasLeft: true } state
         ? throw new RaftRequestException(new RequestOutcome.Rejected(
             RejectionCause.NotAMember, $"{state.Self} is no longer a member of the cluster ({state.Configuration})"))
         : retryPauses.Wait(cancellationToken);

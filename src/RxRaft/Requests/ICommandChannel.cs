@@ -25,7 +25,7 @@ internal interface ICommandChannel<in TCommand, TResult>
     /// <param name="isOrdered">See <see cref="Payload.OpenSession.IsOrdered"/>.</param>
     /// <param name="deadline">The attempt ends then, with an unknown outcome.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    Task<RequestOutcome<ClientSession>> OpenSession(bool isOrdered, long deadline, CancellationToken cancellationToken);
+    Task<RequestOutcome<ClientSession>> OpenSession(bool isOrdered, Deadline deadline, CancellationToken cancellationToken);
 
     /// <summary>Makes one attempt to claim a stream. The result is the number of its applied commands.</summary>
     /// <param name="claim">The claim.</param>
@@ -33,7 +33,7 @@ internal interface ICommandChannel<in TCommand, TResult>
     /// <param name="deadline">The attempt ends then, with an unknown outcome.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     Task<RequestOutcome<long>> ClaimStream(
-        Payload.ClaimStream claim, ulong clusterIdentity, long deadline, CancellationToken cancellationToken);
+        Payload.ClaimStream claim, ulong clusterIdentity, Deadline deadline, CancellationToken cancellationToken);
 
     /// <summary>Makes one attempt of a command that has a session. It ends at the command's deadline, with an unknown outcome.</summary>
     /// <remarks>Unless this throws, the command gets one call of <c>OnOutcome</c> or <c>OnFailure</c>: now, or on any thread.</remarks>

@@ -19,10 +19,10 @@ internal interface IRequestChannel
     /// <summary>Runs the code of a client where it delays neither the node nor other clients.</summary>
     void RunContinuation(IThreadPoolWorkItem continuation);
 
-    /// <summary>Returns the deadline of a request that begins now. Deadlines can be compared, but their unit is the channel's.</summary>
-    long CreateDeadline();
+    /// <summary>Returns the deadline of a request that begins now.</summary>
+    Deadline CreateDeadline();
 
-    bool HasPassed(long deadline);
+    bool HasPassed(Deadline deadline);
 
     /// <summary>Says why requests do not complete at the moment.</summary>
     string DescribeDelay();
@@ -36,7 +36,7 @@ internal interface IRequestChannel
     /// <param name="failures">The number of attempts of this request that have failed, at least 1.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <exception cref="RaftRequestException">No attempt can succeed any more, because the node was removed from the cluster.</exception>
-    Task Pause(long deadline, int failures, CancellationToken cancellationToken);
+    Task Pause(Deadline deadline, int failures, CancellationToken cancellationToken);
 }
 
 /// <summary>The retries that are the same for all channels.</summary>
@@ -65,7 +65,7 @@ internal static class RequestChannelExtensions
     /// <param name="mayHaveEffect">True if a caller could notice an attempt that has got no answer.</param>
     /// <exception cref="RaftRequestException">The request was rejected, or has timed out.</exception>
     public static async Task<T> Repeat<T>(
-        this IRequestChannel channel, Func<long, Task<RequestOutcome<T>>> attempt, CancellationToken cancellationToken,
+        this IRequestChannel channel, Func<Deadline, Task<RequestOutcome<T>>> attempt, CancellationToken cancellationToken,
         bool mayHaveEffect = false)
     {
         var deadline = channel.CreateDeadline();
@@ -82,7 +82,7 @@ internal static class RequestChannelExtensions
     /// <inheritdoc cref="IRequestChannel.Pause"/>
     /// <exception cref="RaftRequestException">The deadline has passed, or the node was removed.</exception>
     public static async Task WaitBeforeRetry(
-        this IRequestChannel channel, long deadline, int failures, bool mayHaveEffect, CancellationToken cancellationToken)
+        this IRequestChannel channel, Deadline deadline, int failures, bool mayHaveEffect, CancellationToken cancellationToken)
     {
         channel.ThrowIfPassed(deadline, mayHaveEffect);
         await channel.Pause(deadline, failures, cancellationToken).ContinueInline();
@@ -90,7 +90,7 @@ internal static class RequestChannelExtensions
     }
 
     /// <exception cref="RaftRequestException">The deadline has passed.</exception>
-    public static void ThrowIfPassed(this IRequestChannel channel, long deadline, bool mayHaveEffect)
+    public static void ThrowIfPassed(this IRequestChannel channel, Deadline deadline, bool mayHaveEffect)
     {
         if (channel.HasPassed(deadline)) throw RaftRequestException.ForTimeout(channel.DescribeDelay(), mayHaveEffect);
     }

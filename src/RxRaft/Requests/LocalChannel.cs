@@ -25,14 +25,14 @@ internal sealed class LocalChannel<TState, TCommand, TResult>(
         return idempotencyKey is null ? prepared : prepared with { Key = new(idempotencyKey, CallStart: node.Now) };
     }
 
-    public async Task<RequestOutcome<ClientSession>> OpenSession(bool isOrdered, long deadline, CancellationToken cancellationToken)
+    public async Task<RequestOutcome<ClientSession>> OpenSession(bool isOrdered, Deadline deadline, CancellationToken cancellationToken)
     {
         var outcome = await requests.OpenSession(part, isOrdered, deadline, cancellationToken).ContinueInline();
         return outcome.Map(id => new ClientSession(id, node.State.Options.SessionLifetime, CoarseTime));
     }
 
     public Task<RequestOutcome<long>> ClaimStream(
-        Payload.ClaimStream claim, ulong clusterIdentity, long deadline, CancellationToken cancellationToken) =>
+        Payload.ClaimStream claim, ulong clusterIdentity, Deadline deadline, CancellationToken cancellationToken) =>
         requests.ClaimStream(claim, deadline, cancellationToken);
 
     public void Send(ClientCommand<TResult> command)

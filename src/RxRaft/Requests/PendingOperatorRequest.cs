@@ -16,7 +16,7 @@ internal sealed class PendingOperatorRequest(RequestId request, PendingRequests 
     public void Answer(RequestOutcome outcome)
     {
         this.outcome = outcome;
-        requests.RunContinuation(this);
+        requests.Continuations.RunContinuation(this);
     }
 
     void IThreadPoolWorkItem.Execute()

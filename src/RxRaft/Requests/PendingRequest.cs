@@ -8,8 +8,8 @@ internal interface IPendingRequest
     /// <summary>The id of the request.</summary>
     RequestId Request { get; }
 
-    /// <summary>The tick of <see cref="RequestTimeouts"/> at which the request ends without an answer.</summary>
-    long Deadline => RequestTimeouts.Never;
+    /// <summary>When the request ends without an answer.</summary>
+    Deadline Deadline => Deadline.Never;
 
     /// <summary>Completes the request with an outcome from the node.</summary>
     void Answer(RequestOutcome outcome);
@@ -24,12 +24,12 @@ internal abstract class PendingRequest<T> : IPendingRequest, IThreadPoolWorkItem
     private static readonly RequestOutcome<T>.Unknown Unanswered = new();
 
     private PendingRequests? requests;
-    private Action<IThreadPoolWorkItem>? runContinuation;
+    private IContinuationRunner? continuations;
     private CancellationTokenRegistration cancellation;
 
     public RequestId Request { get; protected set; }
 
-    public long Deadline { get; set; } = RequestTimeouts.Never;
+    public Deadline Deadline { get; set; } = Deadline.Never;
 
     /// <summary>Ends the wait, unless the attempt has its answer. The request may still be executed.</summary>
     public CancellationToken CancellationToken { get; set; }
@@ -40,9 +40,9 @@ internal abstract class PendingRequest<T> : IPendingRequest, IThreadPoolWorkItem
     /// <summary>Call it before the attempt is added to the pending requests, and <see cref="CancelIfRequested"/> afterwards.</summary>
     /// <param name="table">The pending requests.</param>
     /// <param name="run">Runs the client's code after the answer.</param>
-    public void BeginWait(PendingRequests table, Action<IThreadPoolWorkItem> run)
+    public void BeginWait(PendingRequests table, IContinuationRunner run)
     {
-        (requests, runContinuation) = (table, run);
+        (requests, continuations) = (table, run);
         if (CancellationToken.CanBeCanceled)
             cancellation = CancellationToken.UnsafeRegister(static request => ((PendingRequest<T>)request!).CancelIfRequested(), this);
     }
@@ -65,13 +65,15 @@ internal abstract class PendingRequest<T> : IPendingRequest, IThreadPoolWorkItem
     /// <summary>Called once for an attempt, by the thread that removed it from the pending requests.</summary>
     public void Answer(RequestOutcome<T> outcome) => OnAnswered(outcome, requests!);
 
-    void IThreadPoolWorkItem.Execute()
+    /// <summary>Continues with the answer, where <see cref="OnAnswered"/> has queued it.</summary>
+    public void Execute()
     {
         requests!.DecrementCount();
         EndWait(LastOutcome);
     }
 
     /// <summary>Ends an attempt with its outcome. Runs the client's code, and never throws.</summary>
+    /// <remarks>For <c>ProposeAsync</c>, this is <see cref="RaftClient{TCommand, TResult}.Call.OnOutcome"/>.</remarks>
     public abstract void OnOutcome(RequestOutcome<T> outcome);
 
     /// <summary>Ends an attempt that has no outcome, such as a cancelled one. Runs the client's code, and never throws.</summary>
@@ -81,7 +83,7 @@ internal abstract class PendingRequest<T> : IPendingRequest, IThreadPoolWorkItem
     protected virtual void OnAnswered(RequestOutcome<T> answer, PendingRequests table)
     {
         LastOutcome = answer;
-        runContinuation!(this);
+        continuations!.RunContinuation(this);       // calls Execute
     }
 
     /// <summary>Stops watching the token, because the attempt has its outcome.</summary>

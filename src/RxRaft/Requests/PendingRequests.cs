@@ -7,11 +7,11 @@ namespace RxRaft;
 /// <summary>The requests of clients at this node that have no answer yet.</summary>
 /// <remarks>
 /// Thread-safe. Clients add requests from any thread. The node's steps and the state machine answer them, also on any thread.
-/// <see cref="RunContinuation"/> decides which thread then runs the client's code.
+/// <see cref="Continuations"/> decides which thread then runs the client's code.
 /// </remarks>
-/// <param name="runContinuation">Runs the code of an answered client: in virtual time at once, otherwise usually later.</param>
+/// <param name="continuations">Runs the code of an answered client: in virtual time at once, otherwise usually later.</param>
 /// <param name="waitingClients">Kept up to date for the <see cref="ThreadPolicy"/>.</param>
-internal sealed class PendingRequests(Action<IThreadPoolWorkItem> runContinuation, SharedCounter? waitingClients = null)
+internal sealed class PendingRequests(IContinuationRunner continuations, SharedCounter? waitingClients = null)
 {
     private readonly Lock gate = new();
     private readonly Dictionary<RequestId, IPendingRequest> table = [];
@@ -19,7 +19,7 @@ internal sealed class PendingRequests(Action<IThreadPoolWorkItem> runContinuatio
     private volatile bool closed;
 
     /// <summary>Runs the code of an answered client.</summary>
-    public Action<IThreadPoolWorkItem> RunContinuation => runContinuation;
+    public IContinuationRunner Continuations => continuations;
 
     /// <summary>The number of clients that wait for an answer, or have got one but have not continued yet.</summary>
     public long Count => waitingClients.Value;
@@ -83,13 +83,13 @@ internal sealed class PendingRequests(Action<IThreadPoolWorkItem> runContinuatio
     /// </remarks>
     public void Answer<T>(RequestId request, RequestOutcome<T> outcome) => Remove<PendingRequest<T>>(request)?.Answer(outcome);
 
-    /// <summary>Answers the requests whose deadline is at or before a tick.</summary>
-    public void AnswerOverdue(long tick, Func<RequestOutcome> createOutcome)
+    /// <summary>Answers the requests whose deadline has passed.</summary>
+    public void AnswerOverdue(MonotonicTime now, Func<RequestOutcome> createOutcome)
     {
         if (Count == 0) return;
 
         RequestOutcome? outcome = null;
-        foreach (var request in FindOverdue(tick)) Answer(request, outcome ??= createOutcome());
+        foreach (var request in FindOverdue(now)) Answer(request, outcome ??= createOutcome());
     }
 
     /// <summary>Completes a read with the current state.</summary>
@@ -99,7 +99,7 @@ internal sealed class PendingRequests(Action<IThreadPoolWorkItem> runContinuatio
     public void Close()
     {
         closed = true;
-        foreach (var request in FindOverdue(RequestTimeouts.Never)) Answer(request, new RequestOutcome.Unknown());
+        foreach (var request in FindOverdue(MonotonicTime.Never)) Answer(request, new RequestOutcome.Unknown());
     }
 
     /// <summary>Removes and returns a request if it is pending and of the given type. Only one caller gets it.</summary>
@@ -115,8 +115,8 @@ internal sealed class PendingRequests(Action<IThreadPoolWorkItem> runContinuatio
         }
     }
 
-    private List<RequestId> FindOverdue(long tick)
+    private List<RequestId> FindOverdue(MonotonicTime now)
     {
-        lock (gate) return [.. table.Values.Where(pending => pending.Deadline <= tick).Select(pending => pending.Request)];
+        lock (gate) return [.. table.Values.Where(pending => pending.Deadline.HasPassed(now)).Select(pending => pending.Request)];
     }
 }

@@ -17,7 +17,7 @@ internal sealed class RaftClient<TCommand, TResult>(ICommandChannel<TCommand, TR
     private readonly IRequestChannel requests = channel.Requests;
     private readonly Lock gate = new();
     private volatile ClientSession? session;
-    private (Task<RequestOutcome<ClientSession>> Attempt, long Deadline)? opening;
+    private (Task<RequestOutcome<ClientSession>> Attempt, Deadline Deadline)? opening;
 
     /// <summary>Proposes a command, and returns its result.</summary>
     public Task<TResult> Propose(TCommand value, string? idempotencyKey, CancellationToken cancellationToken)
@@ -68,7 +68,8 @@ internal sealed class RaftClient<TCommand, TResult>(ICommandChannel<TCommand, TR
         {
             // After a quiet period, the first attempt with a key only fetches the cluster's time. A pause would not help.
             if (failures == 1 && command.Prepared.Key is not null) requests.ThrowIfPassed(command.Deadline, command.MayBeApplied);
-            else await requests.WaitBeforeRetry(command.Deadline, failures, command.MayBeApplied, command.CancellationToken).ContinueInline();
+            else await requests.WaitBeforeRetry(command.Deadline, failures, command.MayBeApplied, command.CancellationToken)
+                .ContinueInline();
             requests.ThrowIfClosed(command.CancellationToken);
             Attempt(command);
         }
@@ -87,11 +88,11 @@ internal sealed class RaftClient<TCommand, TResult>(ICommandChannel<TCommand, TR
         });
 
     /// <summary>All callers share one attempt to open the session, unless it may end after the deadline of a caller.</summary>
-    private Task<RequestOutcome<ClientSession>> WaitForSession(long deadline, CancellationToken cancellationToken)
+    private Task<RequestOutcome<ClientSession>> WaitForSession(Deadline deadline, CancellationToken cancellationToken)
     {
         lock (gate)
         {
-            var isShared = opening is { Attempt.IsCompleted: false } current && current.Deadline <= deadline;
+            var isShared = opening is { Attempt.IsCompleted: false } current && current.Deadline.At <= deadline.At;
             if (!isShared) opening = (OpenSession(deadline), deadline);
 
             // A task for each caller: .NET 10 continues only the first await of a task at once, and the others on the thread pool, out of
@@ -102,7 +103,7 @@ internal sealed class RaftClient<TCommand, TResult>(ICommandChannel<TCommand, TR
         }
     }
 
-    private async Task<RequestOutcome<ClientSession>> OpenSession(long deadline)
+    private async Task<RequestOutcome<ClientSession>> OpenSession(Deadline deadline)
     {
         // Another thread may have opened it since the caller looked.
         if (FindUsableSession() is { } open) return new RequestOutcome<ClientSession>.Applied(open);

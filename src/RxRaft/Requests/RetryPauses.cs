@@ -9,9 +9,9 @@ namespace RxRaft;
 /// <param name="maxPause">The length of a pause while the leader does not change.</param>
 /// <param name="now">The node's clock.</param>
 /// <param name="timers">Ends the pauses.</param>
-/// <param name="runContinuation">Decides where a client continues.</param>
+/// <param name="continuations">Decides where a client continues.</param>
 internal sealed class RetryPauses(
-    TimeSpan maxPause, Func<MonotonicTime> now, IScheduler timers, Action<IThreadPoolWorkItem> runContinuation)
+    TimeSpan maxPause, Func<MonotonicTime> now, IScheduler timers, IContinuationRunner continuations)
 {
     private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(1);
 
@@ -38,7 +38,7 @@ internal sealed class RetryPauses(
 
         try
         {
-            using var timer = timers.Schedule(length, () => runContinuation(pause.Value));
+            using var timer = timers.Schedule(length, () => continuations.RunContinuation(pause.Value));
             await pause.Value.Task.WaitAsync(cancellationToken).ContinueInline();
         }
         finally
@@ -69,7 +69,7 @@ internal sealed class RetryPauses(
     {
         Pause[] current;
         lock (gate) current = [.. pauses];
-        foreach (var pause in current) runContinuation(pause);
+        foreach (var pause in current) continuations.RunContinuation(pause);
     }
 
     private sealed class Pause : TaskCompletionSource, IThreadPoolWorkItem

@@ -33,6 +33,9 @@ internal interface INodeThreads : IRequestThreads
     /// <summary>How long a stop may wait for the node's own work. 0 in virtual time, which may stand still meanwhile.</summary>
     TimeSpan MaxStopDelay => TimeSpan.Zero;
 
+    /// <summary>Starts the handler of an outbox item. On real threads it may block, also after an <c>await</c>.</summary>
+    void StartHandler(Action handler) => LeaderWork.Schedule(handler);
+
     /// <summary>Cancels the token of the leader's work at once. Its callbacks may run later.</summary>
     void CancelLeaderWork(CancellationTokenSource source);
 

@@ -1,6 +1,4 @@
 using System.Collections.Generic;
-using System.Reactive.Concurrency;
-using System.Security.Cryptography;
 
 namespace RxRaft;
 
@@ -10,7 +8,7 @@ internal static class NodeBoot
     /// <summary>Returns the options with a random seed and limits that fit the memory, unless they have their own.</summary>
     public static RaftNodeOptions WithDefaults(RaftNodeOptions options)
     {
-        var memoryBytes = IsRealRun(options) ? GC.GetGCMemoryInfo().TotalAvailableMemoryBytes : long.MaxValue;
+        var memoryBytes = options.Time.MemoryBytes;
         var settings = options.Protocol with
         {
             Seed = options.Protocol.Seed ?? unchecked((ulong)Random.Shared.NextInt64()),
@@ -27,22 +25,22 @@ internal static class NodeBoot
     /// </remarks>
     public static ulong DrawStartId(RaftNodeOptions options, PersistentState recovered)
     {
-        if (options.Simulation.StartId is { } simulated) return simulated;
-        if (options.Scheduler is null or LocalScheduler) return BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
+        return options.Simulation.StartId ?? options.Time.DrawRandom(DrawRepeatable);
 
-        var seed = Randomness.For(options.Protocol.Seed ?? 0, options.Id).State;
-        return Randomness.Combine(seed, (ulong)options.Scheduler.Now.UtcTicks, recovered.Metadata?.Info.StartId ?? 0);
+        ulong DrawRepeatable()
+        {
+            var seed = Randomness.For(options.Protocol.Seed ?? 0, options.Id).State;
+            return Randomness.Combine(seed, (ulong)options.Scheduler!.Now.UtcTicks, recovered.Metadata?.Info.StartId ?? 0);
+        }
     }
 
     /// <summary>Creates the node's first transition.</summary>
     public static Transition Boot(RaftNodeOptions options, PersistentState recovered, ulong startId, IReadOnlyList<PartSupport> parts)
     {
         var members = options.InitialConfiguration ?? ClusterConfiguration.Empty;
-        var minTerm = IsRealRun(options) ? options.Protocol.MinTerm ?? 1 : options.Protocol.MinTerm;
+        var minTerm = options.Protocol.MinTerm ?? options.Time.DefaultMinTerm;
         var settings = options.Protocol with { MinTerm = minTerm };
         return Raft.Boot(
             options.Id, members, settings, recovered, startId, options.Transport.Address, options.Simulation.MaxLibraryLevel, parts);
     }
-
-    public static bool IsRealRun(RaftNodeOptions options) => options is { Simulation.StartId: null, Scheduler: null or LocalScheduler };
 }

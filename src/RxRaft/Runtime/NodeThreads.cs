@@ -6,11 +6,10 @@ namespace RxRaft;
 internal static class NodeThreads
 {
     /// <summary>Creates the threads that the options describe.</summary>
-    /// <remarks>All real schedulers of Rx derive from <see cref="LocalScheduler"/>; virtual ones, and their wrappers, do not.</remarks>
     public static INodeThreads Create(RaftNodeOptions options, RequestQueue requests)
     {
         if (options.Simulation.Threads is { } createThreads) return createThreads(requests);
-        if (options.Scheduler is { } virtualTime and not LocalScheduler) return new VirtualThreads(virtualTime, requests);
+        if (!TimeEnvironment.Of(options.Scheduler).HasThreads) return new VirtualThreads(options.Scheduler!, requests);
         if (OperatingSystem.IsBrowser()) return CreateForBrowser(options.Scheduler ?? TaskPoolScheduler.Default, requests);
 
         return new ThreadPolicy(options.Id, requests, options.Scheduler);

@@ -40,6 +40,9 @@ public sealed record RaftNodeOptions : CommonNodeOptions
         Environment.GetEnvironmentVariable("DOTNET_ENVIRONMENT") ?? Environment.GetEnvironmentVariable("ASPNETCORE_ENVIRONMENT"),
         StringComparison.OrdinalIgnoreCase);
 
+    /// <summary>A simulation must repeat exactly, even if a console plays it on a real scheduler.</summary>
+    internal TimeEnvironment Time => Simulation.IsSimulated ? TimeEnvironment.Virtual : TimeEnvironment.Of(Scheduler);
+
     /// <summary>What a simulation or a test replaces in the node; by default nothing.</summary>
     internal SimulationHooks Simulation { get; init; } = new();
 

@@ -17,7 +17,7 @@ internal sealed class ReachabilityMonitor(ITransport transport, Func<NodeState> 
     private static readonly TimeSpan SampleInterval = TimeSpan.FromMilliseconds(500);
 
     private Map<Ascending<NodeId>, NodeId, int> failedSamples = [];
-    private Set<Ascending<NodeId>, NodeId> reported = [];
+    private NodeIds reported = [];
     private string? alarm;
 
     /// <summary>Emits an input for each change. Subscribe only once.</summary>

@@ -109,6 +109,8 @@ internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDispos
 
     public void CancelLeaderWork(CancellationTokenSource source) => LostTokens.Cancel([source]);
 
+    public void StartHandler(Action handler) => new HandlerContext(Observers.Handlers).Post(_ => handler(), state: null);
+
     /// <summary>Runs the state machine on a reader that is no longer within a step.</summary>
     /// <returns>False if another thread has taken over its connection.</returns>
     public bool RunOnReader(ReaderThread reader)

@@ -33,7 +33,8 @@ internal sealed class CommandHandler<TState, TCommand, TResult>(
 
     public async Task<Func<Reply>> OpenSessionAsync(bool isOrdered, CancellationToken cancellationToken)
     {
-        var outcome = await machine.Requests.OpenSession(node.Part, isOrdered, machine.Requests.CreateDeadline(), cancellationToken).ContinueInline();
+        var outcome = await machine.Requests.OpenSession(node.Part, isOrdered, machine.Requests.CreateDeadline(), cancellationToken)
+            .ContinueInline();
         var lifetime = (uint)node.State.Options.SessionLifetime.TotalMilliseconds;
         return () => outcome is RequestOutcome<SessionId>.Applied(var id)
             ? new() { Session = new() { ClusterIdentity = machine.ClusterIdentity, Id = id.Value, LifetimeMs = lifetime } }

@@ -115,7 +115,8 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         }
         catch (Exception failure)
         {
-            return () => Rejections.CreateReply(RejectionCause.InvalidRequest, $"{node.Id} cannot renew the leases: {Handshake.SanitizeForLog(failure.Message)}");
+            return () => Rejections.CreateReply(
+                RejectionCause.InvalidRequest, $"{node.Id} cannot renew the leases: {Handshake.SanitizeForLog(failure.Message)}");
         }
     }
 }

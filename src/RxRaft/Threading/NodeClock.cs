@@ -22,16 +22,16 @@ internal sealed class NodeClock : IStopwatch
     public TimeSpan Elapsed => GetTimeSinceBoot() - start;
 
     /// <summary>Starts a clock. In virtual time, and on systems without a better clock, it is the scheduler's stopwatch.</summary>
-    /// <remarks>Real schedulers are recognized as in <see cref="NodeThreads.Create"/>.</remarks>
-    public static IStopwatch Start(IScheduler scheduler) =>
-        scheduler is LocalScheduler && (OperatingSystem.IsLinux() || OperatingSystem.IsMacOS()) && GetTime(ClockId, out _) == 0
-            ? new NodeClock()
-            : scheduler.StartStopwatch();
+    public static IStopwatch Start(IScheduler scheduler) => TimeEnvironment.Of(scheduler).StartClock(scheduler);
+
+    /// <returns>Null on systems without this clock.</returns>
+    public static NodeClock? TryStart() =>
+        (OperatingSystem.IsLinux() || OperatingSystem.IsMacOS()) && GetTime(ClockId, out _) == 0 ? new() : null;
 
     /// <summary>Reads the clock of the operating system. Only for Linux and macOS.</summary>
     public static TimeSpan GetTimeSinceBoot()
     {
-        _ = GetTime(ClockId, out var time);                 // fails only for an unknown clock, which Start has excluded
+        _ = GetTime(ClockId, out var time);                 // fails only for an unknown clock, which TryStart has excluded
         return new(time.Seconds * TimeSpan.TicksPerSecond + time.Nanoseconds / TimeSpan.NanosecondsPerTick);
     }
 

@@ -109,5 +109,5 @@ public interface ITransport
     /// <param name="removed">Former members. They need only answers, and may become members again.</param>
     /// <remarks>Called before the node sends to a new member, also at its start; one call at a time. Must not block.</remarks>
     [Experimental("RXRAFT001")]
-    void SetMembers(Map<Ascending<NodeId>, NodeId, MemberRoute> members, Set<Ascending<NodeId>, NodeId> removed) { }
+    void SetMembers(Map<Ascending<NodeId>, NodeId, MemberRoute> members, NodeIds removed) { }
 }

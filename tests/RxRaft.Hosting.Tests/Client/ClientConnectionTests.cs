@@ -151,7 +151,7 @@ public sealed class ClientConnectionTests : IDisposable
     [Fact]
     public void Single_request_is_written_without_the_thread_of_the_connection()
     {
-        client.Send(client.CreateId(), new() { Command = new() }, new DeadlineReceiver(RequestTimeouts.Never, () => { }));
+        client.Send(client.CreateId(), new() { Command = new() }, new DeadlineReceiver(Deadline.Never, () => { }));
 
         Assert.NotEqual(0, clientSide.Socket.BytesSent);
     }
@@ -192,7 +192,7 @@ public sealed class ClientConnectionTests : IDisposable
         foreach (var delay in new[] { 3_600_000, 60, 20, 90 })
         {
             var (id, deadline) = (client.CreateId(), start + TimeSpan.FromMilliseconds(delay));
-            client.Send(id, new() { Read = new() }, new DeadlineReceiver(deadline.SinceStart.Ticks, () =>
+            client.Send(id, new() { Read = new() }, new DeadlineReceiver(new(deadline), () =>
             {
                 if (client.Remove(id)) ended.Add((delay, (loop.Time - start).TotalMilliseconds));
             }));
@@ -358,9 +358,9 @@ public sealed class ClientConnectionTests : IDisposable
         commands.ForEach(command => command.Dispose());
     }
 
-    private sealed class DeadlineReceiver(long deadline, Action onOverdue) : IReplyReceiver
+    private sealed class DeadlineReceiver(Deadline deadline, Action onOverdue) : IReplyReceiver
     {
-        public long Deadline => deadline;
+        public Deadline Deadline => deadline;
 
         public void OnReply(Reply reply) { }
 

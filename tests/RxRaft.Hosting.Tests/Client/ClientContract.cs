@@ -172,7 +172,8 @@ public abstract class ClientContract : IDisposable
     [InlineData(false)]
     public async Task Disposal_completes_observations_and_ends_requests(bool hasStarted)
     {
-        Task[] ends = [client.States.Count().ToTask(), client.ObserveChanges().Count().ToTask(), client.ReadChangesAsync().CountAsync().AsTask()];
+        Task[] ends =
+            [client.States.Count().ToTask(), client.ObserveChanges().Count().ToTask(), client.ReadChangesAsync().CountAsync().AsTask()];
         if (hasStarted) await Start("a");
 
         await ((IAsyncDisposable)application).DisposeAsync();

@@ -109,7 +109,8 @@ public sealed class RemoteFeedTests
         foreach (var line in lines) await client.ProposeAsync(line);
 
         // Together they exceed what a connection serializes ahead.
-        var resets = await Task.WhenAll(Enumerable.Range(0, 5).Select(_ => client.ObserveChanges().FirstAsync().ToTask())).WaitAsync(MaxWait);
+        var resets = await Task.WhenAll(Enumerable.Range(0, 5).Select(_ => client.ObserveChanges().FirstAsync().ToTask()))
+            .WaitAsync(MaxWait);
 
         Assert.All(resets, reset => Assert.True(lines.SequenceEqual(Assert.IsType<Item.Reset>(reset).State)));
     }
@@ -235,7 +236,8 @@ public sealed class RemoteFeedTests
 
         Assert.Equal(["abc", "bcd"], letters);
 
-        Task<string> ReadAsync(FeedPosition after, int count) => client.ObserveChanges(after).OfType<FeedItem<int, string, string>.Applied>()
+        Task<string> ReadAsync(FeedPosition after, int count) =>
+            client.ObserveChanges(after).OfType<FeedItem<int, string, string>.Applied>()
             .Take(count).Aggregate("", (read, item) => read + (item.Result == Echo.Repeat(item.Command) ? item.Command[0] : '?')).ToTask();
     }
 

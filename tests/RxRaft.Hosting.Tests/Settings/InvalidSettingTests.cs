@@ -77,7 +77,8 @@ public sealed class InvalidSettingTests : IDisposable
         Cluster.Set(MaxItems, Typo);
 
         for (var price = 0; price < 2 * SettingsStateMachine.MaxRevisions; price++)
-            Cluster.Nodes.Call(Cluster.Nodes.Leader, (RaftSettings all) => all.TryChangeAsync(new SettingsChange().Set("Price", $"{price}")));
+            Cluster.Nodes.Call(
+                Cluster.Nodes.Leader, (RaftSettings all) => all.TryChangeAsync(new SettingsChange().Set("Price", $"{price}")));
         Cluster.Nodes.TakeSnapshots();
         Cluster.Nodes.Deploy(services => services.AddRaft(_ => { }).AddSettings(), Cluster.Nodes.Cluster.Nodes);
 

@@ -188,7 +188,8 @@ public sealed class RestoredClusterTests : IDisposable
         cluster.Restart(S1);
         var resets = new List<string>();
 
-        GetNode(S1).ObserveChanges().Subscribe(item => resets.AddRange(item is FeedItem<string, string, int>.Reset reset ? [reset.State] : []));
+        GetNode(S1).ObserveChanges()
+            .Subscribe(item => resets.AddRange(item is FeedItem<string, string, int>.Reset reset ? [reset.State] : []));
         cluster.RunFor(Long);
 
         Assert.Equal(["", "a timer restored"], resets);

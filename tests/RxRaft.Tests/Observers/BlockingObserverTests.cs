@@ -50,7 +50,8 @@ public sealed class BlockingObserverTests : IDisposable
     {
         await using var node = await StartLeader();
 
-        await Task.Run(() => node.ProposeInOrder(Observable.Repeat(1, 100_000), bufferSize: 100).Subscribe(_ => throw new FormatException()));
+        await Task.Run(
+            () => node.ProposeInOrder(Observable.Repeat(1, 100_000), bufferSize: 100).Subscribe(_ => throw new FormatException()));
 
         Assert.InRange(await node.ReadAsync(sum => sum), 1, 10_000);
     }

@@ -10,7 +10,9 @@ using Microsoft.Reactive.Testing;
 
 namespace RxRaft.Tests;
 
-/// <summary><c>node.ProposeInOrder(commands)</c>: pipelined, in order, each once; after a failure the applied commands are a prefix.</summary>
+/// <summary>
+/// <c>node.ProposeInOrder(commands)</c>: pipelined, in order, each once; after a failure the applied commands are a prefix.
+/// </summary>
 public sealed class CommandStreamTests : IDisposable
 {
     private static readonly TimeSpan Millisecond = TimeSpan.FromMilliseconds(1);
@@ -95,7 +97,8 @@ public sealed class CommandStreamTests : IDisposable
     {
         Start();
 
-        Run(Numbers(50).Publish(shared => shared.Zip(Leader.ProposeInOrder(shared), (command, result) => command == $"{result}" ? result : 0)));
+        Run(Numbers(50).Publish(
+            shared => shared.Zip(Leader.ProposeInOrder(shared), (command, result) => command == $"{result}" ? result : 0)));
 
         AssertAppliedInOrder(50);
     }

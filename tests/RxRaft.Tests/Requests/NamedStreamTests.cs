@@ -184,7 +184,8 @@ public sealed class NamedStreamTests : IDisposable
     {
         Start(limits: new() { MaxSessions = 8 });
 
-        var streams = Enumerable.Range(0, 16).Select(number => Leader.ProposeResumable($"{number}", _ => Observable.Return(Importer.Ignored)));
+        var streams = Enumerable.Range(0, 16)
+            .Select(number => Leader.ProposeResumable($"{number}", _ => Observable.Return(Importer.Ignored)));
 
         Assert.Equal(16, Run(streams.Merge()));
     }

@@ -1,3 +1,5 @@
+using System.Threading;
+
 namespace RxRaft.Tests;
 
 /// <summary>Adds requests that a test answers itself, without a node.</summary>
@@ -6,7 +8,7 @@ internal static class PendingRequestsExtensions
     /// <exception cref="InvalidOperationException">A request with the same id is pending.</exception>
     public static AwaitedRequest<T> AddAttempt<T>(this PendingRequests requests, AwaitedRequest<T> request)
     {
-        request.BeginWait(requests, requests.RunContinuation);
+        request.BeginWait(requests, requests.Continuations);
         return requests.TryAdd(request) ? request : throw new InvalidOperationException($"Request {request.Request} is already pending");
     }
 
@@ -15,4 +17,10 @@ internal static class PendingRequestsExtensions
 
     public static AwaitedRequest<T> AddRead<T>(this PendingRequests requests, RequestId request, Func<T> read) =>
         requests.AddAttempt(new PendingRead<T>(request, read));
+}
+
+/// <summary>Lets a test decide where an answered client continues.</summary>
+internal sealed class TestContinuations(Action<IThreadPoolWorkItem> run) : IContinuationRunner
+{
+    public void RunContinuation(IThreadPoolWorkItem continuation) => run(continuation);
 }

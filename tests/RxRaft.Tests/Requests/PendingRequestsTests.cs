@@ -11,7 +11,7 @@ public sealed class PendingRequestsTests
     private static readonly RequestId First = Request(1);
     private static readonly RequestId Second = Request(2);
 
-    private readonly PendingRequests requests = new(workItem => workItem.Execute());
+    private readonly PendingRequests requests = new(new TestContinuations(workItem => workItem.Execute()));
 
     [Fact]
     public void Outcome_of_the_state_machine_completes_only_its_own_request()
@@ -97,7 +97,7 @@ public sealed class PendingRequestsTests
     public void Cancelled_attempt_does_not_remove_a_later_attempt_of_the_same_command()
     {
         using var cancellation = new CancellationTokenSource();
-        var delayed = new PendingRequests(_ => { });
+        var delayed = new PendingRequests(new TestContinuations(_ => { }));
         delayed.AddAttempt(new AwaitedRequest<int>(First) { CancellationToken = cancellation.Token });
         delayed.Answer(First, new RequestOutcome.Unknown());        // no longer pending, but its caller continues only later
         var later = delayed.Add<int>(First);
@@ -156,11 +156,11 @@ public sealed class PendingRequestsTests
         PendingRequests? closing = null;
         Task<RequestOutcome<int>>? second = null;
         var answered = 0;
-        closing = new PendingRequests(workItem =>
+        closing = new PendingRequests(new TestContinuations(workItem =>
         {
             if (++answered == 1) second = closing!.Add<int>(First).Task;
             workItem.Execute();
-        });
+        }));
         var first = closing.Add<int>(Second).Task;
 
         closing.Close();
@@ -177,11 +177,11 @@ public sealed class PendingRequestsTests
         for (var round = 0; round < Rounds; round++)
         {
             var (answered, added) = (0, 0);
-            var closing = new PendingRequests(workItem =>
+            var closing = new PendingRequests(new TestContinuations(workItem =>
             {
                 Interlocked.Increment(ref answered);
                 workItem.Execute();             // throws if the request has been answered before
-            });
+            }));
             var close = Task.Run(() =>
             {
                 while (Volatile.Read(ref added) < RequestsBeforeClose) Thread.SpinWait(1);
@@ -205,7 +205,8 @@ public sealed class PendingRequestsTests
     [Fact]
     public async Task Client_continues_on_the_answering_thread_only_in_virtual_time()
     {
-        var realTimeRequests = new PendingRequests(workItem => ThreadPool.UnsafeQueueUserWorkItem(workItem, preferLocal: false));
+        var realTimeRequests =
+            new PendingRequests(new TestContinuations(workItem => ThreadPool.UnsafeQueueUserWorkItem(workItem, preferLocal: false)));
         var answeringThread = Environment.CurrentManagedThreadId;
         var virtualTimeContinuation = requests.Add<int>(First).Task.ContinueWith(
             _ => Environment.CurrentManagedThreadId, TaskContinuationOptions.ExecuteSynchronously);

@@ -16,7 +16,7 @@ public sealed class StateMachineWorkerTests
 {
     private static readonly SessionId Session = new(1);
 
-    private readonly PendingRequests requests = new(workItem => workItem.Execute());
+    private readonly PendingRequests requests = new(new TestContinuations(workItem => workItem.Execute()));
     private readonly Subject<StateMachineWorkItem> workItems = new();
     private readonly Subject<(LogIndex Index, Arr<string> State)> states = new();
     private readonly List<string> events = [];

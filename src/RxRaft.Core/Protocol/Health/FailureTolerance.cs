@@ -5,7 +5,7 @@ namespace RxRaft.Protocol;
 /// <param name="VoterGroups">See <see cref="ClusterConfiguration.VoterGroups"/>.</param>
 /// <param name="Problems">The unavailable voters.</param>
 internal sealed record FailureTolerance(
-    Seq<Set<Ascending<NodeId>, NodeId>> VoterGroups, Map<Ascending<NodeId>, NodeId, VoterProblem> Problems)
+    Seq<NodeIds> VoterGroups, Map<Ascending<NodeId>, NodeId, VoterProblem> Problems)
 {
     /// <summary>The number of further failures, of any voters, after which the cluster still has a quorum of available ones.</summary>
     public int Current => Math.Max(0, GetSpareCount(IsAvailable));
@@ -17,10 +17,10 @@ internal sealed record FailureTolerance(
     public bool IsReduced => Current < Max;
 
     /// <summary>The members that are known to have run a moment ago. The advice must not be to remove them.</summary>
-    public Set<Ascending<NodeId>, NodeId> Running { get; init; } = [];
+    public NodeIds Running { get; init; } = [];
 
     /// <summary>The voters that each voter with <see cref="VoterProblem.CutOff"/> cannot reach.</summary>
-    private Map<Ascending<NodeId>, NodeId, Set<Ascending<NodeId>, NodeId>> MissingLinks { get; init; } = [];
+    private Map<Ascending<NodeId>, NodeId, NodeIds> MissingLinks { get; init; } = [];
 
     /// <summary>Returns the view of one node; none if it has no leader, or no configuration yet.</summary>
     public static Option<FailureTolerance> Of(NodeState state) =>
@@ -45,7 +45,7 @@ internal sealed record FailureTolerance(
         IsVoter(node) ? this with { Problems = Problems.AddOrUpdate(node, problem) } : this;
 
     /// <summary>Counts a voter as unavailable if it cannot reach an available one. No election can rely on both.</summary>
-    public FailureTolerance WithMissingLinks(NodeId node, Set<Ascending<NodeId>, NodeId> unreachable) =>
+    public FailureTolerance WithMissingLinks(NodeId node, NodeIds unreachable) =>
         IsAvailable(node) && unreachable.Filter(IsAvailable) is { IsEmpty: false } missing
             ? WithProblem(node, VoterProblem.CutOff) with { MissingLinks = MissingLinks.AddOrUpdate(node, missing) }
             : this;

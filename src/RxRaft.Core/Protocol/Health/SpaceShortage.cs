@@ -94,7 +94,7 @@ internal static class SpaceShortage
         (state.Space.Disk == DiskSpace.Exhausted && state.Space.RefusedTerm == state.CurrentTerm)
         || (state.Space.LeaderShortage == Shortage.None && IsLogFull(state));
 
-    private static Set<Ascending<NodeId>, NodeId> GetShortVoters(NodeState state, Leader leader, Shortage shortage) =>
+    private static NodeIds GetShortVoters(NodeState state, Leader leader, Shortage shortage) =>
         NodeSet.From(leader.FollowersShortOfSpace.Filter((node, cause) => cause == shortage && state.Configuration.IsVoter(node)).Keys);
 
     private static bool HasNewCommand(RaftLog log, AppendEntries request) =>

@@ -79,7 +79,7 @@ internal static class Bootstrap
     private static bool WasReplaced(NodeState state, NodeInfo peer) =>
         state.Identity.Stored.ReplacedDisks.Exists(disk => disk == peer.Disk);
 
-    private static Set<Ascending<NodeId>, NodeId> GetMissing(NodeState state, DiscoveryState discovery) =>
+    private static NodeIds GetMissing(NodeState state, DiscoveryState discovery) =>
         discovery.ListedMembers.MemberSet.Filter(member => member != state.Self && !discovery.Nodes.ContainsKey(member));
 
     private static NodeId GetLowestId(NodeState state, DiscoveryState discovery) =>

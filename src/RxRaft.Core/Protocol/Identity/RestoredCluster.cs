@@ -18,7 +18,7 @@ internal static class RestoredCluster
         MayServe(state) && FindLaterTerm(state).Case is Term later ? Terms.AdoptTerm(state, state.Self, later) : state.ToTransition();
 
     /// <summary>Returns the listed nodes that have not joined since a restore. Their programs are not known yet.</summary>
-    public static Set<Ascending<NodeId>, NodeId> FindAwaitedPeers(NodeState state)
+    public static NodeIds FindAwaitedPeers(NodeState state)
     {
         var (members, metadata) = (state.Configuration.MemberSet, state.Configuration.Metadata);
         if (metadata.RestoreIndex == LogIndex.Zero) return [];

@@ -58,7 +58,7 @@ internal static class FeatureLevels
 
     /// <summary>Returns the members with a limit that any state machine has reached. Then nothing changes without an operator.</summary>
     /// <remarks>A release is rolled back as a whole, so one new level or part would be enough to prevent that.</remarks>
-    public static Set<Ascending<NodeId>, NodeId> FindLimitingMembers(NodeState state)
+    public static NodeIds FindLimitingMembers(NodeState state)
     {
         var highest = state.Configuration.Metadata.ActiveParts.Fold(1, (level, part) => Math.Max(level, part.FeatureLevel));
         return FindMembers(state, node => node.FeatureLevelLimit <= highest);
@@ -66,7 +66,7 @@ internal static class FeatureLevels
 
     /// <summary>Returns the members whose programs support the least.</summary>
     /// <remarks>A part that they have is not new in the release of a canary, so that canary has no reason to hold it back.</remarks>
-    public static Set<Ascending<NodeId>, NodeId> FindOldestMembers(NodeState state)
+    public static NodeIds FindOldestMembers(NodeState state)
     {
         var least = GetLowest(state, CountLevels, ofUnknown: int.MaxValue);
         return FindMembers(state, node => CountLevels(node) == least);
@@ -74,14 +74,14 @@ internal static class FeatureLevels
         static int CountLevels(NodeInfo node) => node.Parts.Fold(0, (count, part) => count + part.MaxFeatureLevel);
     }
 
-    public static Set<Ascending<NodeId>, NodeId> FindFailedTrials(NodeState state) =>
+    public static NodeIds FindFailedTrials(NodeState state) =>
         FindMembers(state, node => node.UpgradeTrial == UpgradeTrialResult.Failed);
 
     /// <summary>Whether a node is known to lack an active state machine, or the rules of an active level.</summary>
     public static bool IsTooOld(NodeState state, NodeId node) => state.FindInfo(node).Exists(info =>
         state.Configuration.Metadata.ActiveParts.Exists(part => info.GetMaxFeatureLevel(part.Name) < part.FeatureLevel));
 
-    public static Set<Ascending<NodeId>, NodeId> FindMembers(NodeState state, Func<NodeInfo, bool> isSelected) =>
+    public static NodeIds FindMembers(NodeState state, Func<NodeInfo, bool> isSelected) =>
         state.Configuration.MemberSet.Filter(member => state.FindInfo(member).Exists(isSelected));
 
     /// <summary>Returns the latest information about each member from which this node has ever had a message.</summary>

@@ -52,7 +52,7 @@ internal static class MemberAddresses
     }
 
     /// <summary>Records new announcements, except addresses that two members would have.</summary>
-    public static ClusterMetadata Record(ClusterMetadata metadata, Map<Ascending<NodeId>, NodeId, string> announced)
+    public static ClusterMetadata Record(ClusterMetadata metadata, NodeAddresses announced)
     {
         if (announced.IsEmpty) return metadata;
 
@@ -61,7 +61,7 @@ internal static class MemberAddresses
     }
 
     /// <summary>Returns another node that has this address.</summary>
-    public static Option<NodeId> FindOtherOwner(Map<Ascending<NodeId>, NodeId, string> addresses, NodeId node, string address) =>
+    public static Option<NodeId> FindOtherOwner(NodeAddresses addresses, NodeId node, string address) =>
         addresses.Filter((other, owned) => other != node && owned == address).Keys.HeadOrNone();
 
     /// <summary>Says why the leader cannot record the address in an operator's request.</summary>

@@ -95,7 +95,7 @@ internal static class Membership
         if (MemberAddresses.IsPending(current, change)) return AppendConfiguration(state, current);
         if (current.Metadata.IsPaused(change.EndedPause)) return RestoredCluster.EndPause(state, change.EndedPause);
         if (current.Equals(change.TargetConfiguration)) return EndChange(state, leader, change, new RequestOutcome.Done());
-        if (change.RollbackCause.Case is Set<Ascending<NodeId>, NodeId> missing)
+        if (change.RollbackCause.Case is NodeIds missing)
             return EndChange(state, leader, change, new RequestOutcome.Rejected(RejectionCause.NoQuorum,
                 $"{TextFormat.Nodes(missing)} did not store the change in time, so the cluster has returned to {current}"));
         if (change.CheckRound != Round.Zero) return AppendJointIfReachable(state, leader, current, change);
@@ -168,7 +168,7 @@ internal static class Membership
             + "cannot accept entries; repair or remove such nodes first"));
     }
 
-    private static RequestOutcome.Rejected RejectLearners(Set<Ascending<NodeId>, NodeId> learners, string problem)
+    private static RequestOutcome.Rejected RejectLearners(NodeIds learners, string problem)
     {
         var consequence = learners.Count == 1 ? "remains a learner" : "remain learners";
         return new(RejectionCause.NotCaughtUp, $"{TextFormat.Nodes(learners)} {problem} {consequence}");

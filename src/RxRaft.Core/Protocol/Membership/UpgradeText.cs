@@ -96,7 +96,7 @@ internal static class UpgradeText
             + $"{TextFormat.Nodes(tooOld)}: deploy the same release to all members";
     }
 
-    private static Option<string> FindObstacle(Set<Ascending<NodeId>, NodeId> failed, Set<Ascending<NodeId>, NodeId> limiting)
+    private static Option<string> FindObstacle(NodeIds failed, NodeIds limiting)
     {
         if (!failed.IsEmpty) return $"not active, because UpgradeState fails at {TextFormat.Nodes(failed)}";
         if (!limiting.IsEmpty) return $"held back by the FeatureLevelLimit of {TextFormat.Nodes(limiting)}, until 'rxraft finish-upgrade'";

@@ -12,8 +12,8 @@ internal sealed class FeatureUpgrade
     private readonly SimulatedCluster cluster;
     private readonly IProgramVersions versions;
     private readonly SeededRandom random;
-    private readonly Set<Ascending<NodeId>, NodeId> limitedNodes;
-    private Set<Ascending<NodeId>, NodeId> readyNodes = [];        // they run the new program without a limit
+    private readonly NodeIds limitedNodes;
+    private NodeIds readyNodes = [];        // they run the new program without a limit
     private bool isHeldBack;
     private bool hasCommitted;
 

@@ -40,8 +40,8 @@ internal sealed class DeterminismChecks(ClusterProperties properties) : IStateMa
         /// <summary>A check reads the whole state. So one entry is skipped per this number of values in the state.</summary>
         private const int ValuesPerEntry = 1_000;
 
-        private readonly DeterminismCheck<TState, TCommand, TResult> check =
-            new(stateMachine, CheckDepth.AllStates, detail => properties.Report(SimulationFailure.Determinism, detail));
+        private readonly DeterminismCheck<TState, TCommand, TResult> check = new(
+            stateMachine, CheckDepth.AllStates, detail => properties.Report(SimulationFailure.Determinism, detail), ReversedTrieNode.Tries);
 
         private readonly Dictionary<LogIndex, (NodeId, DeterminismCheck<TState, TCommand, TResult>.Execution)> firstExecutions = [];
         private LogIndex nextCheck;

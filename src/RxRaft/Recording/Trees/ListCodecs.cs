@@ -39,7 +39,7 @@ internal sealed class NodeSetCodec : ListCodec<NodeId>
 {
     public override IEnumerable<(string Name, Type Type, object? Value)>? GetParts(object value) => null;
 
-    protected override IEnumerable<NodeId> GetItems(object? value) => (Set<Ascending<NodeId>, NodeId>)value!;
+    protected override IEnumerable<NodeId> GetItems(object? value) => (NodeIds)value!;
 
     protected override object? CreateList(NodeId[] items) => NodeSet.Of(items);
 }

@@ -44,7 +44,7 @@ internal abstract class TreeCodec
     private static TreeCodec Create(Type type) =>
         ScalarCodecs.Find(type) is { } scalar ? scalar
         : type == typeof(RaftLog) ? new LogCodec()
-        : type == typeof(Set<Ascending<NodeId>, NodeId>) ? new NodeSetCodec()
+        : type == typeof(NodeIds) ? new NodeSetCodec()
         : type.IsGenericType && FindGenericCodec(type.GetGenericTypeDefinition()) is { } generic
             ? (TreeCodec)Activator.CreateInstance(generic.MakeGenericType(type.GetGenericArguments()))!
         : type.IsAbstract ? new UnionCodec(type)

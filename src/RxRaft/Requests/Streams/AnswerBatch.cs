@@ -21,7 +21,7 @@ internal sealed class AnswerBatch(Signal changed, IRequestChannel channel) : ITh
     public void Add(PendingRequests table)
     {
         requests = table;
-        if (Interlocked.Increment(ref count) == 1) table.RunContinuation(this);
+        if (Interlocked.Increment(ref count) == 1) table.Continuations.RunContinuation(this);
     }
 
     void IThreadPoolWorkItem.Execute()

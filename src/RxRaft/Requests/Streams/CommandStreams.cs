@@ -68,11 +68,12 @@ internal sealed class CommandStreams<TCommand, TResult>(
             .Repeat(end => channel.OpenSession(isOrdered: true, end, cancellationToken), cancellationToken).ContinueInline();
         var claim = new Payload.ClaimStream(name.Text, session.Id) { Forgets = true };
         await requests
-            .Repeat(end => channel.ClaimStream(claim, session.ClusterIdentity, end, cancellationToken), cancellationToken, mayHaveEffect: true)
+            .Repeat(
+                end => channel.ClaimStream(claim, session.ClusterIdentity, end, cancellationToken), cancellationToken, mayHaveEffect: true)
             .ContinueInline();
     }
 
-    private async Task<T> RepeatWithoutLimit<T>(Func<long, Task<RequestOutcome<T>>> attempt, CancellationToken cancellationToken)
+    private async Task<T> RepeatWithoutLimit<T>(Func<Deadline, Task<RequestOutcome<T>>> attempt, CancellationToken cancellationToken)
     {
         var requests = channel.Requests;
         for (var failures = 1; ; failures++)

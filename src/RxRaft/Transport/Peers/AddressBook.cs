@@ -18,10 +18,10 @@ internal sealed record AddressBook(TcpTransportOptions Options)
     public Map<Ascending<NodeId>, NodeId, MemberRoute> Members { get; init; } = [];
 
     /// <summary>Former members.</summary>
-    public Set<Ascending<NodeId>, NodeId> Removed { get; init; } = [];
+    public NodeIds Removed { get; init; } = [];
 
     /// <summary>From <see cref="TcpTransport.RemovePeer"/>.</summary>
-    public Set<Ascending<NodeId>, NodeId> Blocked { get; init; } = [];
+    public NodeIds Blocked { get; init; } = [];
 
     /// <summary>Where this node can be reached, according to the log and to itself.</summary>
     public Seq<string> OwnAddresses =>

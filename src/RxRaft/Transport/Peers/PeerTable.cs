@@ -55,7 +55,7 @@ internal sealed class PeerTable(TransportContext context, Func<NodeId, bool> has
     }
 
     /// <inheritdoc cref="ITransport.SetMembers"/>
-    public void SetMembers(Map<Ascending<NodeId>, NodeId, MemberRoute> members, Set<Ascending<NodeId>, NodeId> removed)
+    public void SetMembers(Map<Ascending<NodeId>, NodeId, MemberRoute> members, NodeIds removed)
     {
         lock (gate)
         {

@@ -148,7 +148,7 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
 
     /// <inheritdoc/>
     [Experimental("RXRAFT001")]
-    public void SetMembers(Map<Ascending<NodeId>, NodeId, MemberRoute> members, Set<Ascending<NodeId>, NodeId> removed)
+    public void SetMembers(Map<Ascending<NodeId>, NodeId, MemberRoute> members, NodeIds removed)
     {
         peers.SetMembers(members, removed);
         Clients.OnNodeStarted();

@@ -13,7 +13,8 @@ public sealed record TcpTransportOptions : TcpConnectionOptions
     /// <param name="listen">See <see cref="Listen"/>.</param>
     public TcpTransportOptions(ClusterName cluster, NodeId nodeId, IPEndPoint listen) : this(cluster, nodeId, listen, new()) { }
 
-    internal TcpTransportOptions(ClusterName cluster, NodeId nodeId, IPEndPoint listen, TcpConnectionOptions connections) : base(connections)
+    internal TcpTransportOptions(ClusterName cluster, NodeId nodeId, IPEndPoint listen, TcpConnectionOptions connections)
+        : base(connections)
     {
         Cluster = cluster;
         NodeId = nodeId;

@@ -11,8 +11,9 @@ namespace RxRaft;
 /// <param name="stateMachine">The state machine of the application.</param>
 /// <param name="depth">What is checked.</param>
 /// <param name="report">Gets each finding. It must not throw, because an exception could become the result of the command.</param>
+/// <param name="tries">Null at a real node, which leaves the collections of LanguageExt in their order.</param>
 internal sealed class DeterminismCheck<TState, TCommand, TResult>(
-    IStateMachine<TState, TCommand, TResult> stateMachine, CheckDepth depth, Action<string> report)
+    IStateMachine<TState, TCommand, TResult> stateMachine, CheckDepth depth, Action<string> report, IHashTries? tries = null)
 {
     private const string ClockAdvice = "Take times from ApplyContext.ElapsedTime, and put random values and new ids into the command";
     private const string ChangeInPlace = "changes the state that it gets. Return a copy instead";
@@ -52,9 +53,9 @@ internal sealed class DeterminismCheck<TState, TCommand, TResult>(
         if (Evaluate(() => ComputeDigest(state)) != before) report($"{method} {ChangeInPlace}");
         if (!before.MayRepeat) return changed;
 
-        var reordered = Evaluate(() => new HashOrderRewriter(HashOrder.ReversedExceptInComparisons).Rewrite(Restore(state)))!;
+        var reordered = Evaluate(() => CreateRewriter(HashOrder.ReversedExceptInComparisons).Rewrite(Restore(state)))!;
         var other = OtherCulture.Run(() => change(reordered));
-        if (Evaluate(() => FindDifference(changed, new HashOrderRewriter(HashOrder.Original).Rewrite(other))) is { } path)
+        if (Evaluate(() => FindDifference(changed, CreateRewriter(HashOrder.Original).Rewrite(other))) is { } path)
             report($"{method} gives a different {path} at another node. It must not "
                 + "depend on a clock, a culture, the order of a hash collection or the shape of a tree");
         return changed;
@@ -133,13 +134,13 @@ internal sealed class DeterminismCheck<TState, TCommand, TResult>(
 
     private string? FindOrderDependence(Execution execution, TCommand command, ApplyContext context, HashOrder order)
     {
-        var rewriter = new HashOrderRewriter(order);
+        var rewriter = CreateRewriter(order);
         var input = rewriter.Rewrite((State: execution.Before, Command: CopyIfMutable(command)));
         LastValueCount = rewriter.ValueCount;
         if (!rewriter.HasChanges) return null;
 
         var reordered = Execute(input.State, input.Command, context);
-        return FindDifference(execution, reordered with { Output = new HashOrderRewriter(HashOrder.Original).Rewrite(reordered.Output) });
+        return FindDifference(execution, reordered with { Output = CreateRewriter(HashOrder.Original).Rewrite(reordered.Output) });
     }
 
     /// <summary><c>Apply</c> may change its command, so each repetition needs its own.</summary>
@@ -173,6 +174,8 @@ internal sealed class DeterminismCheck<TState, TCommand, TResult>(
 
     private string? FindDifference(TState one, TState other) =>
         ValueDifference.Find(GetComparedValue(one), GetComparedValue(other), "state");
+
+    private HashOrderRewriter CreateRewriter(HashOrder order) => new(order, tries);
 
     private object? GetComparedValue(TState state) => stateMachine.GetComparedValue(state);
 

@@ -14,13 +14,13 @@ namespace RxRaft;
 /// <summary>Creates an equal value whose hash collections enumerate in another order. The original does not change.</summary>
 /// <remarks>
 /// .NET seeds the hash codes of strings once per process, so all simulated nodes see the same order, and real nodes do not. This covers
-/// HashMap and HashSet of LanguageExt, and the hash collections of .NET. The order of a Dictionary or HashSet depends on its history
+/// the hash collections of .NET and, in a simulation, LanguageExt's. The order of a Dictionary or HashSet depends on its history
 /// instead, which a snapshot does not keep either.
 /// </remarks>
 [UnconditionalSuppressMessage("Trimming", "IL2060", Justification = Trimming.NotWhenTrimmed)]
 [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Trimming.NotWhenTrimmed)]
 [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Trimming.NotWhenTrimmed)]
-internal sealed class HashOrderRewriter(HashOrder order)
+internal sealed class HashOrderRewriter(HashOrder order, IHashTries? tries)
 {
     private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
@@ -47,7 +47,7 @@ internal sealed class HashOrderRewriter(HashOrder order)
         if (IsScalar(value.GetType()) || !RuntimeHelpers.TryEnsureSufficientExecutionStack()) return value;
         if (!copies.TryAdd(value, value)) return copies[value];         // shared, or part of a cycle
 
-        var copy = value is ReversedTrieNode node ? Visit(node.Inner)!
+        var copy = tries?.FindOriginal(value) is { } root ? Visit(root)!
             : value is Array array ? VisitItems(array)
             : Reorder(VisitFields(value));
         HasChanges |= !ReferenceEquals(copy, value);
@@ -79,8 +79,8 @@ internal sealed class HashOrderRewriter(HashOrder order)
         {
             var part = field.GetValue(value);
             var changed = Visit(part);
-            if (order != HashOrder.Original && ReversedTrieNode.FindKeyType(field) is { } key && !HasStableHash(key))
-                changed = ReversedTrieNode.Wrap(field.FieldType, changed!, order);
+            if (order != HashOrder.Original && tries?.FindKeyType(field) is { } key && !HasStableHash(key))
+                changed = tries.Reorder(field.FieldType, changed!, order);
             if (!ReferenceEquals(changed, part)) field.SetValue(copy ??= Clone(value), changed);
         }
 
@@ -137,6 +137,19 @@ internal sealed class HashOrderRewriter(HashOrder order)
 
         public int GetHashCode(T obj) => ~Inner.GetHashCode(obj!);
     }
+}
+
+/// <summary>Reorders HashMap and HashSet of LanguageExt. That needs their internals, so only the simulator does it.</summary>
+internal interface IHashTries
+{
+    /// <summary>Returns the type of the keys if a field holds the root of a trie; otherwise null.</summary>
+    Type? FindKeyType(FieldInfo field);
+
+    /// <summary>Returns a root that enumerates in another order.</summary>
+    object Reorder(Type nodeType, object root, HashOrder order);
+
+    /// <summary>Returns the root that <see cref="Reorder"/> has replaced by this value; null for any other value.</summary>
+    object? FindOriginal(object value);
 }
 
 /// <summary>The order in which hash collections enumerate.</summary>

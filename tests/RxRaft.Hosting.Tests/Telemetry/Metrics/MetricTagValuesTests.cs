@@ -26,7 +26,8 @@ public sealed class MetricTagValuesTests
     public void Exception_with_an_outcome_has_the_tag_of_that_outcome()
     {
         Assert.Equal(
-            "rejected", MetricTagValues.ForOutcome(new RaftRequestException(new RequestOutcome.Rejected(RejectionCause.Unspecified, "no"))));
+            "rejected", MetricTagValues.ForOutcome(
+                new RaftRequestException(new RequestOutcome.Rejected(RejectionCause.Unspecified, "no"))));
         Assert.Equal("unknown", MetricTagValues.ForOutcome(new RaftRequestException(RequestFailure.Unknown, "timed out")));
         Assert.Equal("result_lost", MetricTagValues.ForOutcome(new ResultLostException("")));
     }

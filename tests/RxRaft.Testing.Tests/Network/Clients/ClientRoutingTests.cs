@@ -85,7 +85,8 @@ public sealed class ClientRoutingTests
         nodes[0].IsMute = false;
         world.Await(() => client.Node == 1, plan.Connect, "A client returns to the leader");
         world.Run(1);
-        world.Check(client.Changes is [_, _, _, { IsConnected: false }, { IsConnected: false }, { IsConnected: true }], "Changes are reported");
+        world.Check(
+            client.Changes is [_, _, _, { IsConnected: false }, { IsConnected: false }, { IsConnected: true }], "Changes are reported");
 
         // Timers of ended connections would show as work while nothing is connected.
         System.Array.ForEach(nodes, node => node.IsMute = true);

@@ -122,7 +122,7 @@ public sealed class TlsAuthenticatorTests
     public async Task Transport_starts_only_with_a_certificate_of_its_own_node()
     {
         var failure = Assert.Throws<ArgumentException>(() => StartNode(S1, CreateTlsOptions(S2)));
-        Assert.Equal("Tls.LoadedCertificate (CN=S2) does not name S1: it must contain rxraft://Test/1 or node-1.Test.rxraft", failure.Message);
+        Assert.Equal("Tls.Certificate (CN=S2) does not name S1: it must contain rxraft://Test/1 or node-1.Test.rxraft", failure.Message);
 
         await using var node = StartNode(S1);
         Assert.True(node.Transport.IsKnownNode(S1));

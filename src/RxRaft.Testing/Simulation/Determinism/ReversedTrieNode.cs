@@ -6,7 +6,7 @@ using System.Linq;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 
-namespace RxRaft;
+namespace RxRaft.Testing;
 
 /// <summary>Replaces the root node of a HashMap or HashSet of LanguageExt. It enumerates backwards, also after updates.</summary>
 /// <remarks>These collections take no comparer, so this implements their internal interface. Tests show if a version changes it.</remarks>
@@ -21,13 +21,11 @@ internal class ReversedTrieNode : DispatchProxy
     private Type nodeType = null!;
     private HashOrder order;
 
-    public object Inner { get; private set; } = null!;
+    private object Inner { get; set; } = null!;
 
-    /// <summary>Returns the type of the keys if a field holds the root of a trie; otherwise null.</summary>
-    public static Type? FindKeyType(FieldInfo field) =>
-        field.Name == "Root" && IsTrie(field.DeclaringType) ? field.DeclaringType!.GenericTypeArguments[1] : null;
+    public static IHashTries Tries { get; } = new LanguageExtTries();
 
-    public static object Wrap(Type nodeType, object inner, HashOrder order)
+    private static object Wrap(Type nodeType, object inner, HashOrder order)
     {
         var proxy = (ReversedTrieNode)Create(nodeType, typeof(ReversedTrieNode));
         (proxy.nodeType, proxy.Inner, proxy.order) = (nodeType, inner, order);
@@ -54,4 +52,14 @@ internal class ReversedTrieNode : DispatchProxy
         frame.GetMethod() is { Name: nameof(Equals) or nameof(GetHashCode) } or { DeclaringType.Name: "FNV32" });
 
     private static bool IsTrie(Type? type) => type is { Namespace: nameof(LanguageExt), Name: "TrieMap`3" or "TrieSet`2" };
+
+    private sealed class LanguageExtTries : IHashTries
+    {
+        public Type? FindKeyType(FieldInfo field) =>
+            field.Name == "Root" && IsTrie(field.DeclaringType) ? field.DeclaringType!.GenericTypeArguments[1] : null;
+
+        public object Reorder(Type nodeType, object root, HashOrder order) => Wrap(nodeType, root, order);
+
+        public object? FindOriginal(object value) => (value as ReversedTrieNode)?.Inner;
+    }
 }

@@ -1,0 +1,80 @@
+using System.Reactive.Concurrency;
+using System.Security.Cryptography;
+using System.Threading;
+using System.Threading.Tasks;
+
+namespace RxRaft;
+
+/// <summary>What differs between real and virtual time. In virtual time, nothing may depend on the machine or on another thread.</summary>
+internal abstract class TimeEnvironment
+{
+    public static readonly TimeEnvironment Real = new RealTime(), Virtual = new VirtualTime();
+
+    /// <summary>Whether other threads continue the work while one waits.</summary>
+    public abstract bool HasThreads { get; }
+
+    /// <summary>The memory from which default limits are derived.</summary>
+    public abstract long MemoryBytes { get; }
+
+    /// <summary>The default of <see cref="ProtocolOptions.MinTerm"/>. With null, terms stay small, and do not follow the date.</summary>
+    public abstract ulong? DefaultMinTerm { get; }
+
+    /// <summary>False if a state machine may run alone, so that a test can look at its outbox.</summary>
+    public abstract bool RequiresOutboxHandlers { get; }
+
+    /// <summary>Takes the code of a caller off the thread that has completed its task, if there is another one.</summary>
+    public abstract TaskContinuationOptions CallerContinuation { get; }
+
+    /// <param name="scheduler">Null for the default, which is real time.</param>
+    /// <remarks>All real schedulers of Rx derive from <see cref="LocalScheduler"/>; virtual ones, and their wrappers, do not.</remarks>
+    public static TimeEnvironment Of(IScheduler? scheduler) => scheduler is null or LocalScheduler ? Real : Virtual;
+
+    /// <summary>Starts a monotonic clock. In real time it counts the time in which the machine is suspended.</summary>
+    public abstract IStopwatch StartClock(IScheduler scheduler);
+
+    /// <param name="drawRepeatable">Draws the number from what a repeated run also has, such as its seed.</param>
+    public abstract ulong DrawRandom(Func<ulong> drawRepeatable);
+
+    /// <summary>Cancels the tokens of lost leases, whose callbacks are code of the application.</summary>
+    public abstract void CancelLostTokens(CancellationTokenSource[] sources);
+
+    private sealed class RealTime : TimeEnvironment
+    {
+        public override bool HasThreads => true;
+
+        public override long MemoryBytes => GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+
+        public override ulong? DefaultMinTerm => 1;
+
+        public override bool RequiresOutboxHandlers => true;
+
+        public override TaskContinuationOptions CallerContinuation => TaskContinuationOptions.None;
+
+        public override IStopwatch StartClock(IScheduler scheduler) => NodeClock.TryStart() ?? scheduler.StartStopwatch();
+
+        public override ulong DrawRandom(Func<ulong> drawRepeatable) =>
+            BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
+
+        public override void CancelLostTokens(CancellationTokenSource[] sources) => LostTokens.Cancel(sources);
+    }
+
+    private sealed class VirtualTime : TimeEnvironment
+    {
+        public override bool HasThreads => false;
+
+        public override long MemoryBytes => long.MaxValue;
+
+        public override ulong? DefaultMinTerm => null;
+
+        public override bool RequiresOutboxHandlers => false;
+
+        public override TaskContinuationOptions CallerContinuation => TaskContinuationOptions.ExecuteSynchronously;
+
+        public override IStopwatch StartClock(IScheduler scheduler) => scheduler.StartStopwatch();
+
+        public override ulong DrawRandom(Func<ulong> drawRepeatable) => drawRepeatable();
+
+        public override void CancelLostTokens(CancellationTokenSource[] sources) =>
+            System.Array.ForEach(sources, source => source.Cancel());
+    }
+}
