@@ -67,6 +67,27 @@ public sealed class PublicApiTests
     }
 
     [Fact]
+    public void Stable_exceptions_have_one_base() => Findings.None(
+        from type in OrdinaryTypes
+        where type.IsAssignableTo(typeof(Exception)) && !type.IsAssignableTo(typeof(RaftException)) && !IsExperimental(type)
+        select $"{type} must derive from {nameof(RaftException)}");
+
+    [Fact]
+    public void No_stable_property_is_a_callback() => Findings.None(
+        from type in OrdinaryTypes
+        from property in type.GetProperties()
+        where property.PropertyType.Name.Split('`')[0] == nameof(Action) && !IsExperimental(property)
+        select $"{type}.{property.Name}: offer an IObservable");
+
+    [Fact]
+    public void Chain_of_registrations_needs_one_using() => Findings.None(
+        from type in OrdinaryTypes
+        from method in type.GetMethods()
+        where method.ReturnType.IsAssignableTo(typeof(Hosting.RaftClusterBuilder)) && method.IsDefined(typeof(ExtensionAttribute))
+        where type.Namespace != "Microsoft.Extensions.DependencyInjection"
+        select $"{type}.{method.Name} is in another namespace than AddRaft");
+
+    [Fact]
     public void No_shared_setting_suppresses_the_diagnostic() => Findings.None(
         Repository.Files("Directory.Build.*", ".").Concat(Repository.Files(".editorconfig", "."))
             .Where(file => file.Text.Contains(DiagnosticId, StringComparison.Ordinal)).Select(file => file.Path));
