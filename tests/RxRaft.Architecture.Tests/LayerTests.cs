@@ -23,7 +23,6 @@ public sealed class LayerTests
         Assert.Equal(GetSources(project).Select(file => GetFolder(file.Path)).Distinct().Order(), GetLayers(project).Order());
 
     [Theory, MemberData(nameof(Projects))]
-    [Trait("Category", "Slow")]
     public void Folders_name_only_folders_to_their_left(string project) =>
         Findings.None(FindUpwardNames(GetSources(project), GetLayers(project), GetGlobalUsings(project)));
 
@@ -33,7 +32,6 @@ public sealed class LayerTests
     [InlineData("class A { int n = 1.Twice(); }", "Twice")]
     [InlineData("class A { int B; int n => B; }", "")]
     [InlineData("/// <see cref=\"B\"/>\nclass A;", "")]
-    [Trait("Category", "Slow")]
     public void Upward_names_are_found(string low, string names)
     {
         SourceFile[] files =

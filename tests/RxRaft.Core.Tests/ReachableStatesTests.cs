@@ -12,7 +12,6 @@ public class ReachableStatesTests
     [Theory]
     [InlineData(3, 400, 200)]
     [InlineData(5, 600, 70)]
-    [Trait(Category.Name, Category.Slow)]
     public void Random_actions_never_violate_the_safety_properties(int size, int steps, int walks)
     {
         int count = 0, withLeader = 0, withSeveralLeaders = 0, leases = 0, crashes = 0, committed = 0, installed = 0;

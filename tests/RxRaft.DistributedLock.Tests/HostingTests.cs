@@ -14,7 +14,6 @@ namespace RxRaft.DistributedLock;
 public sealed class HostingTests
 {
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
     public async Task Holder_and_waiter_outside_the_group_outlive_a_restart_of_each_voter()
     {
         using var hosts = new LockHosts(voters: 3);
@@ -41,7 +40,6 @@ public sealed class HostingTests
     }
 
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
     public async Task Leader_frees_the_lock_of_a_silent_holder()
     {
         using var hosts = new LockHosts(voters: 1);
@@ -86,7 +84,6 @@ public sealed class HostingTests
     }
 
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
     public async Task Process_has_more_waiters_than_a_client_has_observations()
     {
         using var hosts = new LockHosts(voters: 1);

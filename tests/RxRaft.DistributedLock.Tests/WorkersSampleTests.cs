@@ -134,7 +134,6 @@ public sealed class WorkersSampleTests : IDisposable
     }
 
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
     public void Work_stops_without_a_quorum_and_continues_with_one()
     {
         cluster.Kill(new NodeId(1));

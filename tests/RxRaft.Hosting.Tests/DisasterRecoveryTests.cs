@@ -77,7 +77,6 @@ public sealed class DisasterRecoveryTests
     }
 
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
     public async Task Returning_old_node_is_kept_out_until_its_directory_is_emptied()
     {
         using var hosts = await StartWithOneWrite();

@@ -79,7 +79,6 @@ public sealed class WebApplicationTests
     }
 
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
     public async Task Wiped_voter_is_not_ready_until_it_is_removed_and_added_again()
     {
         await using var hosts = CreateHosts();
@@ -101,7 +100,6 @@ public sealed class WebApplicationTests
     }
 
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
     public async Task Node_with_a_blocked_state_machine_is_not_ready_and_its_requests_time_out()
     {
         using var work = new BlockingWork();

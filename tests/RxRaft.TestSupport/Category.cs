@@ -9,7 +9,7 @@ public static class Category
     /// <summary>The name of the trait.</summary>
     public const string Name = "Category";
 
-    /// <summary>Takes more than about a second, mostly in other processes, in real time or with many seeds.</summary>
+    /// <summary>Takes many seconds, mostly in other processes, in real time or with many seeds.</summary>
     public const string Slow = "Slow";
 
     /// <summary>Needs redis-cli and redis-benchmark.</summary>

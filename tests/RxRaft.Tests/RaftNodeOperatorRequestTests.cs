@@ -37,6 +37,39 @@ public sealed class RaftNodeOperatorRequestTests
     }
 
     [Fact]
+    public void Request_for_the_leader_throws_at_a_follower_and_names_the_leader()
+    {
+        var cluster = ThreeNodeCluster.StartWithLeader();
+        var follower = cluster.Follower;
+        cluster.GetResult(follower.ProposeAsync("a"));
+
+        Task[] calls =
+        [
+            follower.RemoveMemberAsync(follower.Id), follower.AddMemberAsync(follower.Id), follower.TransferLeadershipAsync(follower.Id),
+            follower.ChangeMembershipAsync(new MembershipChange.AddLearner(follower.Id)), follower.FinishUpgradeAsync(),
+        ];
+
+        foreach (var call in calls)
+        {
+            cluster.RunUntil(() => call.IsCompleted, "the call has ended");
+            var failure = Assert.IsType<RaftRequestException>(call.Exception?.InnerException);
+            Assert.Equal(RequestFailure.Unavailable, failure.Failure);
+            Assert.Contains($"that is {cluster.Leader.Id}", failure.Message, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public void Rejected_request_throws_with_its_cause()
+    {
+        var cluster = ThreeNodeCluster.StartWithLeader();
+
+        var call = cluster.Leader.BootstrapAsync();
+
+        cluster.RunUntil(() => call.IsCompleted, "the call has ended");
+        Assert.Equal(RejectionCause.CannotBootstrap, Assert.IsType<RaftRequestException>(call.Exception?.InnerException).Cause);
+    }
+
+    [Fact]
     public void Impossible_request_is_rejected_with_its_reason_and_changes_nothing()
     {
         var cluster = ThreeNodeCluster.StartWithLeader();

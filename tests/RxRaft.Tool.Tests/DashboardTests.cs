@@ -19,7 +19,6 @@ public sealed class DashboardTests : IDisposable
     public void Dispose() => http.Dispose();
 
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
     public async Task Follower_shows_the_election_of_another_node_its_own_latency_and_a_lost_member()
     {
         await using var replicas = new Replicas();

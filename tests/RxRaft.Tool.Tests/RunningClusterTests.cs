@@ -110,7 +110,6 @@ public sealed class RunningClusterTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
     public async Task Node_is_added_by_its_address_and_the_leader_is_removed_through_it()
     {
         var leader = replicas.Leader;
@@ -145,7 +144,6 @@ public sealed class RunningClusterTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
     public async Task Backup_from_a_follower_starts_a_cluster_with_a_new_name()
     {
         var (follower, file) = (replicas.Followers[0], replicas.GetPath("flags.backup"));
@@ -202,7 +200,6 @@ public sealed class RunningClusterTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
     public async Task Service_returns_after_two_of_three_disks_are_lost()
     {
         await replicas.SetFlag(3, "a");
@@ -224,7 +221,6 @@ public sealed class RunningClusterTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
     public async Task Blank_node_answers_a_leader_that_has_moved_from_its_address_in_Peers()
     {
         var (moved, address) = (replicas.Followers[0], replicas.GetRaftAddress(5));

@@ -17,8 +17,6 @@ internal static class CommandLine
         DrillsCommand.Create(),
         FuzzCommand.Create(),
         DefectsCommand.Create(),
-        WriteStorageCommand.Create(),
-        ReplicaCommand.Create(),
     };
 
     /// <returns>The parsed command line, or its first error in one line.</returns>

@@ -1,6 +1,9 @@
 using System.Collections.Generic;
 using System.IO;
+using System.Linq;
 using System.Net;
+using System.Reactive.Linq;
+using System.Reactive.Threading.Tasks;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Threading;
@@ -111,6 +114,8 @@ public sealed class ClientTlsTests
 
         Save(CertificateUsage.Server);
         await problem.Task.WaitAsync(ServingCluster.MaxWait);
+        var refusals = client.Alarms.Where(alarms => alarms.Any(alarm => alarm.Kind == AlarmKind.CertificateRefused));
+        await refusals.FirstAsync().ToTask(TestHosts.ContinuationScheduler).WaitAsync(ServingCluster.MaxWait);
         await cluster.Stop(new(1));
         cluster.Start(new(1));
 

@@ -32,7 +32,6 @@ public sealed class RaftOperationsTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
     public async Task Request_is_unknown_and_not_repeated_if_the_leader_stops_before_it_answers()
     {
         var requests = 0;

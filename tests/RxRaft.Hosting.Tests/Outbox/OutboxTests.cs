@@ -235,6 +235,18 @@ public sealed class OutboxTests
     }
 
     [Fact]
+    public void Wrong_options_are_refused_together()
+    {
+        var raft = new ServiceCollection().AddRaft(_ => { }, new PostStateMachine());
+        var wrong = new OutboxOptions { Concurrency = 0, Timeout = TimeSpan.FromDays(30) };
+
+        var failure =
+            Assert.Throws<ArgumentException>(() => raft.AddOutbox<string, TestHandler>(box => box, key => new(Remove: key), wrong));
+
+        Assert.StartsWith("Concurrency is 0: it must be at least 1; Timeout is 30.00:00:00", failure.Message);
+    }
+
+    [Fact]
     public async Task Host_does_not_start_if_two_outboxes_have_one_name()
     {
         var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => TestHosts.Start(1, (builder, raft) => builder.Services

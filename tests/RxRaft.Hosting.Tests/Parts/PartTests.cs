@@ -29,6 +29,28 @@ public sealed class PartTests
         Assert.Equal(5, Add(test, process, 0));
     }
 
+    [Fact]
+    public void Disposing_a_part_leaves_its_node_running()
+    {
+        using var test = new PartCluster(AddBoth);
+        var node = test.Cluster[test.Leader];
+
+        test.Cluster.Await(node.GetPart(Notes.Part).DisposeAsync());
+
+        Assert.False(node.Completion.IsCompleted);
+        Assert.Equal(1, Add(test, node.Id, 1));
+    }
+
+    [Fact]
+    public void Remote_client_keeps_the_client_of_a_part()
+    {
+        using var test = new PartCluster(AddBoth);
+
+        var client = test.Use(GetProcess(test, isRemote: true), (RemoteClient<int, int, int> remote) => remote);
+
+        Assert.Same(client.GetPart(Notes.Part), client.GetPart(Notes.Part));
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

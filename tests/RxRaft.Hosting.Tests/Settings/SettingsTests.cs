@@ -156,6 +156,16 @@ public abstract class SettingsTests : IDisposable
         Assert.Equal(["a", "b", "c"], test.Use(process, (IConfiguration all) => all.GetSection("Hosts").Get<List<string>>()));
     }
 
+    [Fact]
+    public void Change_whose_condition_fails_throws()
+    {
+        var change = new SettingsChange().If("Name", "old").Set("Name", "new");
+
+        var call = test.Use(process, (RaftSettings settings) => settings.ChangeAsync(change));
+
+        Assert.Equal(RejectionCause.ConditionFailed, Assert.Throws<RaftRequestException>(() => test.Cluster.Await(call)).Cause);
+    }
+
     private static void AddRange(RaftClusterBuilder raft) =>
         raft.AddSettings().Services.AddOptions<Range>().BindConfiguration("Range").Validate(range => range.Min <= range.Max);
 

@@ -109,6 +109,25 @@ public sealed class SimulatedClientTests : IDisposable
         Assert.Equal(Spare, test.Call(worker, counter => ((RemoteClient<int, int, int>)counter).CurrentNode));
     }
 
+    [Fact]
+    public void Connections_begin_with_the_current_value_show_a_loss_and_complete_with_the_client()
+    {
+        var worker = test.Connect();
+        Cluster.Await(test.Propose(worker, 1));
+        test.Advance(1);
+        var connections = test.Call(worker, counter => ((RemoteClient<int, int, int>)counter).Connections);
+        var counts = new List<int>();
+
+        connections.Select(all => all.Count(one => one.IsConnected)).DistinctUntilChanged().Append(-1).Subscribe(counts.Add);
+        Assert.Equal([3], counts);
+
+        Cluster.Kill(Cluster.Nodes[0]);
+        test.Advance(1);
+        _ = test.Call(worker, counter => ((IAsyncDisposable)counter).DisposeAsync().AsTask());
+        test.Advance(1);
+        Assert.Equal([3, 2, 0, -1], counts);
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

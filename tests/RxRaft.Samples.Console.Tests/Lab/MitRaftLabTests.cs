@@ -13,7 +13,6 @@ public sealed class MitRaftLabTests
 
     [Theory]
     [MemberData(nameof(Networks))]
-    [Trait(Category.Name, Category.Slow)]
     public void Election_after_network_failure(string network) => AssertEachSeedPasses(network, MitRaftLab.RunElectionAfterNetworkFailure);
 
     [Theory]
@@ -31,7 +30,6 @@ public sealed class MitRaftLabTests
         AssertTraffic(MitRaftLab.RunElectionAfterNetworkFailure, seconds: 4.6, rpcs: 132, bytes: 26_326);
 
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
     public void Multiple_elections_need_no_more_traffic_than_the_published_run() => AssertTraffic(
         (seed, faults, scheduler) => MitRaftLab.RunMultipleElections(10, seed, faults, scheduler), seconds: 5.6, rpcs: 504, bytes: 99_661);
 

@@ -3,7 +3,6 @@ namespace RxRaft.Samples;
 public sealed class ScenarioProgramTests
 {
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
     public void Same_seed_gives_same_output() =>
         Assert.Equal(ProgramRun.Execute("scenario", "--seed", "7"), ProgramRun.Execute("scenario", "--seed", "7"));
 

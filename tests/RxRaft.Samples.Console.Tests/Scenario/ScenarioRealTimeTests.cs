@@ -1,7 +1,6 @@
 namespace RxRaft.Samples;
 
 [Collection("real time")]
-[Trait(Category.Name, Category.Slow)]
 public sealed class ScenarioRealTimeTests
 {
     [Fact]

@@ -17,7 +17,6 @@ public sealed class JournalRecordingTests
     private static SimulationEvent.Stepped[] Steps => [.. Events.OfType<SimulationEvent.Stepped>()];
 
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
     public async Task Journals_of_several_nodes_are_merged_at_their_real_times()
     {
         var recording = await OpenAsync(Files.Reverse());

@@ -49,7 +49,6 @@ public sealed class SwarmRecordingTests
     }
 
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
     public async Task Timeline_has_the_steps_and_faults_of_the_run()
     {
         var seen = new List<Moment>();

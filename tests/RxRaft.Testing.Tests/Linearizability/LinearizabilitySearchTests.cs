@@ -26,7 +26,6 @@ public sealed class LinearizabilitySearchTests
     }
 
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
     public void Search_agrees_with_brute_force_on_histories_with_one_wrong_result()
     {
         var violations = 0;
@@ -41,7 +40,6 @@ public sealed class LinearizabilitySearchTests
     }
 
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
     public void Search_agrees_with_brute_force_on_random_results()
     {
         var violations = 0;

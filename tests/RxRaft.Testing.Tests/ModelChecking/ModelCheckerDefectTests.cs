@@ -6,7 +6,6 @@ namespace RxRaft.Tests;
 /// The model checker detects defects of the algorithm: at least one for each property. Each test also checks that the correct
 /// algorithm passes, and that the counterexample is the shortest one.
 /// </summary>
-[Trait(Category.Name, Category.Slow)]
 public sealed class ModelCheckerDefectTests
 {
     private static readonly Bounds SmallBounds = new() { Terms = 2, Timeouts = 2, Entries = 2, Proposals = 0, InFlight = 3 };

@@ -27,7 +27,6 @@ public sealed class ModelCheckerTests
     });
 
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
     public void Two_terms_with_pre_votes_have_no_violation() => AssertExhaustive(36_808, 23, new() { Bounds = TwoTerms });
 
     [Fact]
@@ -40,16 +39,13 @@ public sealed class ModelCheckerTests
         AssertExhaustive(589_354, 22, new() { Bounds = TwoTerms with { Crashes = 1 }, ModelPreVoteMessages = false });
 
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
     public void Two_terms_with_a_duplicated_message_have_no_violation() =>
         AssertExhaustive(68_012, 19, new() { Bounds = TwoTerms with { Duplicates = 1 }, ModelPreVoteMessages = false });
 
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
     public void Refused_connections_have_no_violation() => AssertExhaustive(71_107, 22, WithRefusals);
 
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
     public void Early_vote_for_an_outdated_log_is_found_and_replayed()
     {
         var options = WithRefusals with { Step = IgnoreLogOfEarlyCandidate, Bounds = WithRefusals.Bounds with { Proposals = 1 } };
@@ -96,7 +92,6 @@ public sealed class ModelCheckerTests
     });
 
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
     public void Blank_nodes_found_one_cluster_from_every_state() => AssertExhaustive(1_245, 17, new()
     {
         StartsBlank = true,
@@ -105,7 +100,6 @@ public sealed class ModelCheckerTests
     });
 
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
     public void Founding_with_a_crash_has_no_violation() => AssertExhaustive(55_169, 19, new()
     {
         StartsBlank = true,
@@ -114,7 +108,6 @@ public sealed class ModelCheckerTests
     });
 
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
     public void Founding_with_a_wiped_disk_has_no_violation() => AssertExhaustive(62_787, 20, new()
     {
         StartsBlank = true,
@@ -137,7 +130,6 @@ public sealed class ModelCheckerTests
         AssertExhaustive(19_825, 18, new() { Bounds = OneElection with { Wipes = 1, Returns = 1, InFlight = 2 } });
 
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
     public void Liveness_check_covers_every_state_but_the_initial_one()
     {
         var result = AssertExhaustive(11_046, 19, new()
@@ -151,7 +143,6 @@ public sealed class ModelCheckerTests
     }
 
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
     public void Symmetry_reduction_leaves_about_a_sixth_of_the_states()
     {
         var options = new CheckOptions { Bounds = TwoTerms with { InFlight = 2 } };
@@ -163,7 +154,6 @@ public sealed class ModelCheckerTests
     }
 
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
     public void Symmetry_reduction_renames_disks_and_starts_with_their_nodes()
     {
         var options = new CheckOptions

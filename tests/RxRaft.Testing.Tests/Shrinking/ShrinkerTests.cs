@@ -7,7 +7,6 @@ namespace RxRaft.Tests;
 /// A run in which a defect violates a property is shrunk to a few events. The schedule fails in the same way, but not without any one
 /// of its events, and not with the correct algorithm.
 /// </summary>
-[Trait(Category.Name, Category.Slow)]
 public sealed class ShrinkerTests
 {
     [Fact]

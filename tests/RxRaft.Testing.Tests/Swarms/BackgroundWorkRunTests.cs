@@ -7,7 +7,6 @@ namespace RxRaft.Testing;
 public sealed class BackgroundWorkRunTests
 {
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
     public void Timers_and_the_outbox_keep_their_promises_under_faults_and_restores()
     {
         var runs = Enumerable.Range(1, Math.Max(8, Campaign.SeedCount / 3)).Select(seed => (seed, Run: new BackgroundWorkRun((ulong)seed)))

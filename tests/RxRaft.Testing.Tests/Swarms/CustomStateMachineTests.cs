@@ -14,7 +14,6 @@ public sealed class CustomStateMachineTests
         new(new Registers(), (_, number, _) => number);
 
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
     public void Swarm_test_accepts_any_state_machine()
     {
         var correct = new WorkloadSwarm<long, int, long>(SumWorkload with { FinalCommands = [0] });

@@ -66,7 +66,6 @@ public sealed class SwarmCommandTests
     }
 
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
     public void Same_seed_gives_the_same_output()
     {
         var options = new SwarmOptions { Seed = 4, ShowTranscript = true };

@@ -185,7 +185,6 @@ public sealed class OutboxScheduleTests
     [InlineData(20, 60)]
     [InlineData(30, 60)]
     [InlineData(30, 10)]
-    [Trait(Category.Name, Category.Slow)]
     public void Receivers_that_time_out_leave_another_its_throughput(int receivers, int timeout)
     {
         for (var dead = 0; dead < receivers; dead++, Run(7)) Add(Hanging with { Seconds = timeout }, $"{dead}", count: 50);

@@ -19,7 +19,6 @@ public sealed class BackupRestorerTests
     }
 
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
     public void Crashed_restore_starts_no_node_and_can_be_repeated()
     {
         var (files, crashes, random) = (new SimulatedFileSystem(), new List<SimulatedFileSystem>(), new Random(1));

@@ -13,7 +13,6 @@ public sealed class QuorumRecoveryTests
     [Theory]
     [InlineData(8)]
     [InlineData(900)]           // needs a new segment
-    [Trait(Category.Name, Category.Slow)]
     public async Task Crash_leaves_either_the_old_cluster_or_the_new_one_with_the_whole_log(int commandBytes)
     {
         var (files, crashes, random) = (OldCluster.Create(commandBytes: commandBytes), new List<SimulatedFileSystem>(), new Random(1));

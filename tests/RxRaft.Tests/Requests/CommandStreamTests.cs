@@ -300,7 +300,6 @@ public sealed class CommandStreamTests : IDisposable
     [Theory]
     [InlineData(40_000, CommandStreamExtensions.DefaultBufferSize)]
     [InlineData(20_000, 100)]
-    [Trait(Category.Name, Category.Slow)]
     public async Task Burst_on_real_threads_is_applied_in_order_and_its_source_waits_for_room(int count, int bufferSize)
     {
         var members = ClusterConfiguration.Of(1);

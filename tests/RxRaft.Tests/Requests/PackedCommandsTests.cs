@@ -38,7 +38,6 @@ public sealed class PackedCommandsTests
     }
 
     [Theory, MemberData(nameof(Seeds))]
-    [Trait(Category.Name, Category.Slow)]
     public void Log_answers_as_a_list_of_its_entries_would(int seed)
     {
         var (random, entries) = (new Random(seed), CreateEntries(seed, 9_000));

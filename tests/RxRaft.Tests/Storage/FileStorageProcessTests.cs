@@ -9,7 +9,7 @@ public sealed class FileStorageProcessTests : IDisposable
 {
     private const int KillCount = 50;
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
-    private static readonly string Writer = Path.Combine(AppContext.BaseDirectory, "RxRaft.Verification.dll");
+    private static readonly string Writer = Path.Combine(AppContext.BaseDirectory, "RxRaft.Verification.Node.dll");
 
     private readonly TemporaryDirectory directory = new();
 

@@ -71,7 +71,6 @@ public class CatchUpTests
     [InlineData(10, 80)]
     [InlineData(10, 300)]
     [InlineData(30, 80)]
-    [Trait(Category.Name, Category.Slow)]
     public void Transfer_uses_the_bandwidth_of_the_link(double megabytesPerSecond, int roundTrip)
     {
         var scenario = new TransferScenario
@@ -123,7 +122,6 @@ public class CatchUpTests
     [Theory]
     [InlineData(1)]         // during the transfer
     [InlineData(4)]         // after it
-    [Trait(Category.Name, Category.Slow)]
     public void Log_stays_within_the_budget_if_the_follower_can_never_catch_up(int megabytesPerSecond)
     {
         var scenario = new TransferScenario(NoTrailingEntries with { MaxCatchUpBytes = 180 * Megabyte })

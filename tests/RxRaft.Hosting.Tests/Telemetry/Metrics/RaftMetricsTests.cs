@@ -56,7 +56,6 @@ public sealed class RaftMetricsTests
     [Theory]
     [InlineData(true, "leader_timeout")]
     [InlineData(false, "connection_refused")]
-    [Trait(Category.Name, Category.Slow)]
     public async Task Pre_vote_after_the_loss_of_a_leader_names_the_reason(bool isSilent, string reason)
     {
         await using var hosts = TestHosts.Create(

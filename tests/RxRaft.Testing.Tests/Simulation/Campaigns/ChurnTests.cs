@@ -11,7 +11,6 @@ public sealed class ChurnTests : ChurnCampaign
 {
     [Theory]
     [MemberData(nameof(Campaign.Networks), MemberType = typeof(Campaign))]
-    [Trait(Category.Name, Category.Slow)]
     public void Clients_see_linearizable_results_during_isolations_and_crashes(string network) =>
         Run(network, hasOperatorActions: false, options => options);
 }

@@ -6,7 +6,6 @@ public sealed class CrashTests
 {
     [Theory]
     [MemberData(nameof(Campaign.Networks), MemberType = typeof(Campaign))]
-    [Trait(Category.Name, Category.Slow)]
     public void Acknowledged_commands_survive_a_crash_of_all_nodes(string network) => Campaign.RunEachSeed(network, (store, random) =>
     {
         store.StartAndAwaitLeader();
@@ -31,7 +30,6 @@ public sealed class CrashTests
     /// <summary>Random variants of §3.6.2, Figure 3.7 (Figure 8 of the paper): leaders crash soon after they append an entry.</summary>
     [Theory]
     [MemberData(nameof(Campaign.Networks), MemberType = typeof(Campaign))]
-    [Trait(Category.Name, Category.Slow)]
     public void Committed_entries_survive_leaders_that_crash_during_replication(string network) => Campaign.RunEachSeed(
         network,
         (store, random) =>

@@ -65,7 +65,6 @@ public sealed class ReplicationTrafficTests
 
     [Theory]
     [MemberData(nameof(Campaign.Networks), MemberType = typeof(Campaign))]
-    [Trait(Category.Name, Category.Slow)]
     public void Leader_finds_the_last_common_entry_in_at_most_one_round_trip_per_term(string network) =>
         Campaign.RunEachSeed(network, (store, random) =>
         {

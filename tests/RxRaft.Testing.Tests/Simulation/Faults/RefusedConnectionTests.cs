@@ -10,7 +10,6 @@ public sealed class RefusedConnectionTests
     [InlineData(5, 0)]
     [InlineData(5, 1)]
     [InlineData(7, 0)]
-    [Trait(Category.Name, Category.Slow)]
     public void Killed_leader_is_replaced_in_one_election_although_the_logs_differ(int nodes, int down)
     {
         for (var seed = 1UL; seed <= 20; seed++)

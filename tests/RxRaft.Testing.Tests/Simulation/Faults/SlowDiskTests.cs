@@ -126,7 +126,6 @@ public sealed class SlowDiskTests
     [Theory]
     [InlineData(1.2, 1)]
     [InlineData(3, 4)]
-    [Trait(Category.Name, Category.Slow)]
     public void Fast_node_with_priority_0_hands_over_to_a_slow_one(double seconds, ulong seed)
     {
         using var cluster = Create(seed, options => options with

@@ -24,7 +24,6 @@ public sealed class SteadyTrafficTests
     [InlineData(AlarmKind.MemberUnreachable, 63)]
     [InlineData(AlarmKind.TimeoutsTooShort, 20)]
     [InlineData(AlarmKind.WritesStalled, 12)]
-    [Trait(Category.Name, Category.Slow)]
     public void Alarm_of_a_follower_comes_in_time_and_stays(AlarmKind kind, int seconds)
     {
         using var cluster = Start(ProtocolOptions.Default with

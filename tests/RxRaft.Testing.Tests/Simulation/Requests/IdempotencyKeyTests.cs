@@ -117,7 +117,6 @@ public sealed class IdempotencyKeyTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    [Trait(Category.Name, Category.Slow)]
     public void Requests_sent_to_all_nodes_are_applied_once_while_nodes_crash(ulong seed)
     {
         using var cluster = Accounts.Start(new OldAccount(), Accounts.FrequentSnapshots, seed: seed);

@@ -9,7 +9,6 @@ public sealed class RollingUpgradeTestTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    [Trait(Category.Name, Category.Slow)]
     public void Version_that_follows_the_rules_passes(ulong seed)
     {
         Run(new NewAccount(), seed);

@@ -17,7 +17,6 @@ public sealed class KeepAliveTests
     [InlineData(false, false)]
     [InlineData(false, true)]
     [InlineData(true, true)]
-    [Trait(Category.Name, Category.Slow)]
     public async Task Idle_connection_through_a_dead_relay_is_replaced(bool useTls, bool keepsReturnPath)
     {
         await using var link = await Link.Connect(useTls);
@@ -121,7 +120,6 @@ public sealed class KeepAliveTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    [Trait(Category.Name, Category.Slow)]
     public async Task Silent_connection_is_closed_even_without_a_replacement(bool sendsSteadily)
     {
         await using var link = await Link.Connect(unresponsivePeerTimeout: LongerThanOverdue);
@@ -138,7 +136,6 @@ public sealed class KeepAliveTests
     }
 
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
     public async Task Idle_connection_that_works_is_kept()
     {
         await using var link = await Link.Connect();
@@ -149,7 +146,6 @@ public sealed class KeepAliveTests
     }
 
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
     public async Task Connection_is_kept_while_one_TLS_record_arrives_slowly()
     {
         await using var link = await Link.Connect(useTls: true);
@@ -163,7 +159,6 @@ public sealed class KeepAliveTests
     }
 
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
     public async Task Connection_is_kept_when_the_latency_of_the_network_rises()
     {
         await using var link = await Link.Connect();
@@ -178,7 +173,6 @@ public sealed class KeepAliveTests
     }
 
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
     public async Task Connection_is_kept_while_the_peer_is_too_busy_to_read()
     {
         await using var link = await Link.Connect();

@@ -15,7 +15,6 @@ public sealed class CertificateRenewalTests
     private readonly ShiftedClock clock = new();
 
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
     public async Task Authority_is_replaced_without_a_rejected_or_refused_connection()
     {
         await using var node1 = StartNode(S1, TrustBoth(CreateTlsOptions(S1)));
@@ -59,7 +58,6 @@ public sealed class CertificateRenewalTests
     }
 
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
     public async Task Old_connection_stays_in_use_while_the_peer_rejects_the_new_certificate()
     {
         await using var node1 = StartNode(S1, CreateTlsOptions(S1));
@@ -78,7 +76,6 @@ public sealed class CertificateRenewalTests
     [Theory]
     [InlineData("PartialChain|UntrustedRoot")]
     [InlineData("NotTimeValid")]
-    [Trait(Category.Name, Category.Slow)]
     public async Task Connections_in_both_directions_end_when_the_peer_is_no_longer_trusted(string cause)
     {
         await using var node1 = StartNode(S1, TrustBoth(CreateTlsOptions(S1)), handshakeSeconds: 1);
@@ -95,7 +92,6 @@ public sealed class CertificateRenewalTests
     }
 
     [Fact]
-    [Trait(Category.Name, Category.Slow)]
     public async Task Connection_to_a_renewed_peer_is_replaced_when_its_old_certificate_expires()
     {
         await using var node1 = StartNode(S1, CreateTlsOptions(S1));

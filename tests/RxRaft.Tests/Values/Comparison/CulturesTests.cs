@@ -103,7 +103,7 @@ public sealed class CulturesTests
     /// <returns>What the process says about its machine, and about its state.</returns>
     private static async Task<(string Machine, string State)> RunReplica(string directory, string language, string zone, bool hasIcu)
     {
-        var output = await Programs.Dotnet(Path.Combine(AppContext.BaseDirectory, "RxRaft.Verification.dll"), "replica", directory)
+        var output = await Programs.Dotnet(Path.Combine(AppContext.BaseDirectory, "RxRaft.Verification.Node.dll"), "replica", directory)
             .WithEnvironmentVariables(variables => variables
                 .Set("LC_ALL", language)
                 .Set("TZ", zone)

@@ -14,7 +14,7 @@ internal static class WriteStorageCommand
     private const string Description = """
         Writes log entries to a directory until the process is killed, for tests of the storage.
         Lines: 'found INDEX TERM.' once, for the storage at the start; 'durable INDEX TERM.' for each change; 'rejected REASON' if
-        the storage cannot be opened or contains other entries. Exit codes: 1 rejected, 2 invalid arguments.
+        the storage cannot be opened or contains other entries. The exit code is then 1.
         """;
 
     private const int BatchSize = 4;
