@@ -27,7 +27,7 @@ internal sealed class Projection : IDisposable
     public static async Task RunAsync(string file, IReadOnlyList<string> addresses, CancellationToken stop)
     {
         using var projection = new Projection(file);
-        await using var client = RemoteClient.Connect(new() { Cluster = "orders", Addresses = [.. addresses] }, new Shop());
+        await using var client = RaftClient.Connect(new() { Cluster = "orders", Addresses = [.. addresses] }, new Shop());
         await projection.FollowAsync(after => client.ReadChangesAsync(after, cancellationToken: stop));
     }
 

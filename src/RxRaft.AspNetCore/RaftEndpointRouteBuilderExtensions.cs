@@ -180,7 +180,7 @@ public static class RaftEndpointRouteBuilderExtensions
         IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> Read(HttpContext http, FeedStart start, CancellationToken end) =>
             http.RequestServices.GetRequiredService<IRaftClient<TState, TCommand, TResult>>() switch
             {
-                RemoteClient<TState, TCommand, TResult> remote => remote.SharedFeed.ReadAsync(start.Position, start.Skips, end),
+                RaftClient<TState, TCommand, TResult> remote => remote.SharedFeed.ReadAsync(start.Position, start.Skips, end),
                 var client => client.ReadChangesAsync(start.After, allowReset: true, end),
             };
     }

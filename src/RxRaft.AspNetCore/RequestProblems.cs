@@ -34,6 +34,8 @@ internal sealed partial class RequestProblems(RequestDelegate next, ILogger logg
             "The change was made, but its result is not available. Do not repeat it: read the current state"),
         RaftRequestException { Cause: RejectionCause.TooLarge } =>
             (Status413PayloadTooLarge, "Rejected", "The request is too large, and has had no effect"),
+        RaftRequestException { Cause: RejectionCause.InvalidValue or RejectionCause.UnknownMember or RejectionCause.ConditionFailed } =>
+            (Status422UnprocessableEntity, "Rejected", "The request is not possible as it is, and has had no effect"),
         RaftRequestException { IsRetrySafe: true, Failure: var outcome } =>
             (Status503ServiceUnavailable, $"{outcome}", "The service cannot serve this request now, and it has had no effect"),
         _ => (Status503ServiceUnavailable, "Unknown",

@@ -23,7 +23,7 @@ public sealed class RaftLockProvider
     /// <exception cref="ArgumentException">An option is wrong; the message names it.</exception>
     public static RaftLockProvider Connect(RaftClientOptions options, LeaseOptions? leases = null)
     {
-        var remote = RemoteClient.ConnectToPart(options, LockStateMachine.Part);
+        var remote = RaftClient.ConnectToPart(options, LockStateMachine.Part);
         var timers = new LeaseScheduler("RxRaft locks");
         var keeper = LeaseKeeper.Create(remote, LockStateMachine.Instance, leases ?? new(), timers);
         return Create(remote, keeper, new(meterFactory: null, NullLoggerFactory.Instance), timers, () =>

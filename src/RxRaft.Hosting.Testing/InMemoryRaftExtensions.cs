@@ -52,8 +52,7 @@ public static class InMemoryRaftExtensions
         return services.PostConfigureAll<RaftClientOptions>(options =>
         {
             options.Cluster = cluster;
-            options.Addresses.Clear();
-            options.Addresses.Add($"{transport.LocalEndPoint}");
+            options.Addresses = [$"{transport.LocalEndPoint}"];
             options.Tls = null;
         });
     }

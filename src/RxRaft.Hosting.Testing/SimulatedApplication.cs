@@ -54,7 +54,7 @@ internal sealed class SimulatedApplication : IProcessEnvironment, IDisposable
 
     /// <summary>Returns whether a service is from <c>AddRaftClient</c>.</summary>
     public static bool IsRemoteClient(ServiceDescriptor service) =>
-        service.ServiceType.IsGenericType && service.ServiceType.GetGenericTypeDefinition() == typeof(RemoteClient<,,>);
+        service.ServiceType.IsGenericType && service.ServiceType.GetGenericTypeDefinition() == typeof(RaftClient<,,>);
 
     /// <param name="onExited">Called if the host ends by itself.</param>
     public void Start(Action onExited) => Process.Run(() => _ = RunAsync(onExited));

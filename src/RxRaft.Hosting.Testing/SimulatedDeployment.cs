@@ -14,8 +14,7 @@ internal sealed record SimulatedDeployment(string Name, IReadOnlyList<NodeId> No
     public void ReplaceInClient(RaftClientOptions options)
     {
         options.Cluster = ClientNetwork.ClusterName;
-        options.Addresses.Clear();
-        foreach (var node in Nodes) options.Addresses.Add(ClientNetwork.GetAddress(node));
+        options.Addresses = [.. Nodes.Select(ClientNetwork.GetAddress)];
         options.Tls = null;
         options.AllowPlaintext = true;
     }

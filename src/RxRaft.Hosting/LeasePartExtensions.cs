@@ -42,7 +42,7 @@ public static class LeasePartExtensions
         public void AddToClient(RaftClusterBuilder builder) => builder.AddPart(part).Services.AddKeyedSingleton(part.Name, (provider, _) =>
         {
             var process = provider.GetRequiredService<RaftProcess>();
-            var client = (RemoteClient<TState, TCommand, TResult>)provider.GetRequiredService<IRaftClient<TState, TCommand, TResult>>();
+            var client = (RaftClient<TState, TCommand, TResult>)provider.GetRequiredService<IRaftClient<TState, TCommand, TResult>>();
             return CreateKeeper(LeaseConnection.ForRemote(client, machine, process.LeaseScheduler), process, options);
         });
 

@@ -17,7 +17,7 @@ public static class RaftPartExtensions
     /// <remarks>
     /// A node serves its parts to remote clients, also without <see cref="RaftBuilder.ServeClients"/>. There, services can also inject an
     /// observable of <see cref="RaftNode{TState, TCommand, TResult}"/> with the types of the part, which emits it once it has started.
-    /// After <c>AddRaftClient</c>, the injected client is a <see cref="RemoteClient{TState, TCommand, TResult}"/>.
+    /// After <c>AddRaftClient</c>, the injected client is a <see cref="RaftClient{TState, TCommand, TResult}"/>.
     /// </remarks>
     public static TBuilder AddPart<TBuilder, TState, TCommand, TResult>(this TBuilder builder, RaftPart<TState, TCommand, TResult> part)
         where TBuilder : RaftClusterBuilder
@@ -61,7 +61,7 @@ public static class RaftPartExtensions
         if (builder.GetSender is { } getSender)
         {
             builder.ClientParts.Add(GetPart);
-            ClientRegistration.Add(services, provider => RemoteClient.ForPart(getSender(provider), GetPart(provider)));
+            ClientRegistration.Add(services, provider => RaftClient.ForPart(getSender(provider), GetPart(provider)));
             return builder;
         }
 

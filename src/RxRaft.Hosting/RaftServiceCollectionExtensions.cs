@@ -84,7 +84,7 @@ public static class RaftServiceCollectionExtensions
     /// <returns>Adds the parts that the application uses. They share the connections.</returns>
     /// <exception cref="InvalidOperationException">The services already contain a node or a client with these types.</exception>
     /// <remarks>
-    /// Services can inject <see cref="IRaftClient{TState, TCommand, TResult}"/> or <see cref="RemoteClient{TState, TCommand, TResult}"/> at
+    /// Services can inject <see cref="IRaftClient{TState, TCommand, TResult}"/> or <see cref="RaftClient{TState, TCommand, TResult}"/> at
     /// any time, and a <see cref="TimeProvider"/> and an <see cref="IScheduler"/> as after <c>AddRaft</c>. The client connects when it is
     /// first injected, and logs its connections. The host starts without the cluster, but not with an option that is wrong or unknown.
     /// </remarks>
@@ -108,7 +108,7 @@ public static class RaftServiceCollectionExtensions
         ArgumentNullException.ThrowIfNull(stateMachine);
         var builder = new RaftClusterBuilder(services)
         {
-            GetSender = provider => provider.GetRequiredService<RemoteClient<TState, TCommand, TResult>>().Sender,
+            GetSender = provider => provider.GetRequiredService<RaftClient<TState, TCommand, TResult>>().Sender,
         };
         ClientRegistration.AddConfigured(services, stateMachine, configure, builder.ClientParts);
         return builder;

@@ -12,7 +12,7 @@ internal sealed record ClusterAccess(string Cluster, TimeSpan RequestTimeout, Ra
     public static ClusterAccess Of(IServiceProvider services)
     {
         var client = services.GetRequiredService<IRaftClient<OrleansState, OrleansCommand, Answer<bool>>>();
-        if (client is RemoteClient<OrleansState, OrleansCommand, Answer<bool>> { Options: var remote })
+        if (client is RaftClient<OrleansState, OrleansCommand, Answer<bool>> { Options: var remote })
             return new(remote.Cluster, remote.RequestTimeout, Node: null);
 
         var node = services.GetRequiredService<IOptions<RaftOptions>>().Value;

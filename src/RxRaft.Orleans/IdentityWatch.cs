@@ -11,8 +11,8 @@ internal static class IdentityWatch
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
 
     /// <summary>An observation gets an answer, with the identity, after each reconnection.</summary>
-    /// <param name="check">See <see cref="RemoteClient{TState, TCommand, TResult}.CheckClusterIdentity"/>.</param>
-    public static IDisposable Start(RemoteClient<OrleansState, OrleansCommand, Answer<bool>> client, Action<ClusterIdentity> check)
+    /// <param name="check">See <see cref="RaftClient{TState, TCommand, TResult}.CheckClusterIdentity"/>.</param>
+    public static IDisposable Start(RaftClient<OrleansState, OrleansCommand, Answer<bool>> client, Action<ClusterIdentity> check)
     {
         client.CheckClusterIdentity = check;
         return KeepSubscribed(client.Observe(OrleansQueries.Ping));
@@ -41,7 +41,7 @@ internal static class IdentityWatch
             RequestTimeout = Timeout.InfiniteTimeSpan,
             Tls = options.Tls,
         };
-        var client = RemoteClient.ConnectToPart(remote, OrleansPart.Definition);
+        var client = RaftClient.ConnectToPart(remote, OrleansPart.Definition);
         await using (client.ConfigureAwait(false))
         {
             client.CheckClusterIdentity = check;

@@ -2,7 +2,7 @@ namespace RxRaft.Orleans;
 
 /// <summary>Options of the providers. Set them like all options of Orleans, with <c>Configure</c> of the silo or the client.</summary>
 /// <remarks>The <c>RequestTimeout</c> of the node or the Raft client limits every call of Orleans, and cannot be turned off.</remarks>
-public sealed class RaftClusteringOptions
+public sealed record RaftClusteringOptions
 {
     /// <summary>How long a starting silo waits for a quorum, and a client also for a silo. Up to a day. By default 5 min.</summary>
     public TimeSpan StartTimeout { get; set; } = TimeSpan.FromMinutes(5);

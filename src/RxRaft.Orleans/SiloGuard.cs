@@ -34,7 +34,7 @@ internal sealed class SiloGuard : IDisposable
         onStopping = stopping.Register(() => LimitStatusUpdates(access.RequestTimeout));
         onStopped = lifetime.ApplicationStopped.Register(() => TryRefuse("The silo has stopped"));      // its process may keep running
         node = access.Node is null ? null : new(services.GetRequiredService<RaftNode>);
-        observation = client is RemoteClient<OrleansState, OrleansCommand, Answer<bool>> remote
+        observation = client is RaftClient<OrleansState, OrleansCommand, Answer<bool>> remote
             ? IdentityWatch.Start(remote, CheckIdentity)
             : IdentityWatch.Start(services.GetRequiredService<IObservable<RaftNode>>(), access.Node!, CheckIdentityOnceUsed);
     }

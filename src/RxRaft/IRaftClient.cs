@@ -9,7 +9,7 @@ namespace RxRaft;
 /// <typeparam name="TCommand">The commands that clients propose.</typeparam>
 /// <typeparam name="TResult">The results that clients get.</typeparam>
 /// <remarks>
-/// §6. A node and a <c>RemoteClient</c> both implement it, so a service is written once. Inject it after <c>AddRaft</c> or
+/// §6. A node and a <c>RaftClient</c> both implement it, so a service is written once. Inject it after <c>AddRaft</c> or
 /// <c>AddRaftClient</c>. Both serialize the arguments and results of queries. A node that calls <c>ServeClients</c> accepts only the
 /// queries and filters given there, also from its own process. For a remote client, each answer must fit into a frame, 4 MiB by default.
 /// </remarks>

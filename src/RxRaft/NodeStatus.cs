@@ -29,9 +29,9 @@ public sealed record NodeStatus
     public Option<NodeId> Leader { get => leader.ToOption(); init => leader = value.ToNullable(); }
 
     /// <summary>The voters and learners, possibly before they are committed (§4.1). Empty until the node has joined a cluster.</summary>
-    public required ClusterConfiguration Configuration { get; init; }
+    public required ClusterConfiguration Membership { get; init; }
 
-    /// <summary>Whether the node counts in quorums: <see cref="Configuration"/> names it as a voter, with its present disk.</summary>
+    /// <summary>Whether the node counts in quorums: <see cref="Membership"/> names it as a voter, with its present disk.</summary>
     public bool IsVoter { get; init; }
 
     /// <summary>How many more voters may fail before the cluster stops working. None while the node has no leader.</summary>
@@ -77,7 +77,7 @@ public sealed record NodeStatus
         Role            = GetRole(state),
         Term            = state.CurrentTerm,
         Leader          = state.LeaderId,
-        Configuration   = state.Configuration,
+        Membership   = state.Configuration,
         IsVoter         = state.IsVoter,
         ClusterIdentity = state.Configuration.Metadata.Identity,
         FirstIndex      = state.Log.Base.Index.Next,

@@ -13,7 +13,7 @@ namespace RxRaft;
 /// <typeparam name="TResult">The results that clients get.</typeparam>
 public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<TState, TCommand, TResult>, IStreamContext
 {
-    private readonly RaftClient<TCommand, TResult> client, internalClient;
+    private readonly CommandProposer<TCommand, TResult> client, internalClient;
     private readonly CommandStreams<TCommand, TResult> streams;
     private readonly Subject<(LogIndex Index, TState State)> states = new();
     private readonly LocalQueries<TState, TCommand, TResult> localQueries;
@@ -25,7 +25,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
         var runtime = machines.Runtime;
         StateMachine = stateMachine;
         keyLimit = new(() => runtime.View.Now);
-        var proposing = runtime.Options.ChecksDeterminism ? new VerifiedCommands<TState, TCommand, TResult>(stateMachine) : stateMachine;
+        var proposing = runtime.Options.IsDeterminismChecked ? new VerifiedCommands<TState, TCommand, TResult>(stateMachine) : stateMachine;
         var channel = CreateChannel(runtime.Clients);
         client = new(channel);
         internalClient = new(CreateChannel(runtime.Clients.Internal));
@@ -290,9 +290,9 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
     private static IStateMachine<TState, TCommand, TResult> AddChecks(IStateMachine<TState, TCommand, TResult> machine, NodeRuntime runtime)
     {
         var options = runtime.Options;
-        if (options.Simulation.IsSimulated || !(options.ChecksDeterminism || machine.AllowsMutableTypes)) return machine;
+        if (options.Simulation.IsSimulated || !(options.IsDeterminismChecked || machine.AllowsMutableTypes)) return machine;
 
-        var depth = options.ChecksDeterminism ? CheckDepth.SmallStates : CheckDepth.ChangesInPlace;
+        var depth = options.IsDeterminismChecked ? CheckDepth.SmallStates : CheckDepth.ChangesInPlace;
         return new SampledStateMachine<TState, TCommand, TResult>(machine, depth, () => runtime.View.Now);
     }
 

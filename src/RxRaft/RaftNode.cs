@@ -215,6 +215,7 @@ public class RaftNode : IAsyncDisposable
     /// <summary>
     /// Adds a node to the cluster as a voter. It first catches up as a learner (§4.2.1). The node must be running on blank storage. Needed
     /// only if it was started with <see cref="Join(RaftNodeOptions)"/>, or was removed before: other nodes ask to join by themselves.
+    /// Call it at the leader; a host's <c>RaftOperations</c> works at any node.
     /// </summary>
     /// <inheritdoc cref="ChangeMembershipAsync"/>
     public Task AddMemberAsync(NodeId node, CancellationToken cancellationToken = default) =>
@@ -223,6 +224,7 @@ public class RaftNode : IAsyncDisposable
     /// <summary>
     /// Removes a node from the cluster. A leader that is removed steps down when the change is committed (§4.2.2). The removed node runs
     /// until it is disposed. When it has learned of its removal, it rejects proposals and reads; until then they wait.
+    /// Call it at the leader; a host's <c>RaftOperations</c> works at any node.
     /// </summary>
     /// <inheritdoc cref="ChangeMembershipAsync"/>
     public Task RemoveMemberAsync(NodeId node, CancellationToken cancellationToken = default) =>
@@ -337,6 +339,7 @@ public class RaftNode : IAsyncDisposable
     /// disposes its own node, for callers' code after an <c>await</c>, or for a step on a scheduler that was given in the options.
     /// Observers of the node's steps must not block until this completes: that is a deadlock. If RxRaft.Hosting started the node, this
     /// also closes its transport and storage, and waits no longer than <c>LeadershipTransferTimeout</c>.
+    /// For what <see cref="GetPart"/> returns, it does nothing.
     /// </remarks>
     public async ValueTask DisposeAsync()
     {

@@ -17,8 +17,10 @@ public sealed class UnionTests
     [Fact]
     public void Unions_are_closed() => Findings.None(Core.Where(IsUnion).SelectMany(union => FindOpenings(union, Core)));
 
+    /// <summary>Exceptions and JSON converters can only be written by inheritance, and are no part of the state.</summary>
     [Fact]
-    public void Only_cases_of_unions_inherit() => Findings.None(FindOtherInheritance(Core));
+    public void Only_cases_of_unions_inherit() => Findings.None(FindOtherInheritance(
+        [.. Core.Where(type => !type.IsAssignableTo(typeof(RaftException)) && type != typeof(ClusterIdentityJsonConverter))]));
 
     [Fact]
     public void Violations_are_found()

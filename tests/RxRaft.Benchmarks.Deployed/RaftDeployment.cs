@@ -16,7 +16,7 @@ internal sealed class Store : JsonStateMachine<Values, Put, int>
 /// <summary>Three hosts with a node each, with default settings.</summary>
 internal sealed class RaftDeployment : Deployment
 {
-    private readonly List<RemoteClient<Values, Put, int>> clients = [];
+    private readonly List<RaftClient<Values, Put, int>> clients = [];
 
     public static void AddNode(HostApplicationBuilder builder) =>
         builder.Services.AddRaft(builder.Configuration.GetSection("Raft"), new Store()).ServeClients();
@@ -46,9 +46,9 @@ internal sealed class RaftDeployment : Deployment
 
     protected override Task ConnectAsync()
     {
-        var tls = TlsOptions.FromPemFiles(
+        var tls = TlsOptions.LoadPemFiles(
             Certificates.GetCertificate(Certificates.Client), Certificates.GetKey(Certificates.Client), Certificates.Authority);
-        clients.Add(RemoteClient.Connect(
+        clients.Add(RaftClient.Connect(
             new() { Cluster = new(Certificates.Cluster), Addresses = [.. Ids.Select(GetAddress)], Tls = tls }, new Store()));
         return Task.CompletedTask;
     }

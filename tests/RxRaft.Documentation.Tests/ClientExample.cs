@@ -32,7 +32,7 @@ public sealed class ClientExample
         await host.StartAsync();
 
         // example
-        await using var client = RemoteClient.Connect(new() { Cluster = "bank", Addresses = addresses }, new Bank());
+        await using var client = RaftClient.Connect(new() { Cluster = "bank", Addresses = addresses }, new Bank());
 
         long balance = await client.ProposeAsync(new Deposit("ada", 100));      // applied exactly once
         long current = await client.ReadAsync(balanceOf, "ada");                // linearizable

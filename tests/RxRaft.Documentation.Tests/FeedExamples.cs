@@ -9,7 +9,7 @@ using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using RxRaft;
-using BankClient = RxRaft.RemoteClient<System.Collections.Immutable.ImmutableDictionary<string, long>, Examples.Deposit, long>;
+using BankClient = RxRaft.RaftClient<System.Collections.Immutable.ImmutableDictionary<string, long>, Examples.Deposit, long>;
 using Change = RxRaft.FeedItem<System.Collections.Immutable.ImmutableDictionary<string, long>, Examples.Deposit, long>;
 
 namespace Examples;
@@ -200,7 +200,7 @@ public sealed class FeedExamples
         // end
     }
 
-    private BankClient Connect() => RemoteClient.Connect(new() { Cluster = "bank", Addresses = [address] }, new Bank());
+    private BankClient Connect() => RaftClient.Connect(new() { Cluster = "bank", Addresses = [address] }, new Bank());
 
     private async Task<IHost> StartAsync(params RaftQuery[] filters)
     {

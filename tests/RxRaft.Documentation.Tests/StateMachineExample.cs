@@ -71,7 +71,7 @@ public sealed class StateMachineExample
         async Task PrintAsync()
         {
             // example
-            await foreach (var change in node.ReadChangesAsync())   // node.Changes() is the IObservable
+            await foreach (var change in node.ReadChangesAsync())   // node.ObserveChanges() is the IObservable
                 Console.WriteLine(change);                          // Reset, Applied or CaughtUp
             // end
         }

@@ -115,7 +115,7 @@ public sealed class DisasterRecoveryTests
         await hosts.WaitFor(2, state => state.HasAlarm(AlarmKind.IdentityRejected));
 
         string[] addresses = [.. hosts.GetService<TcpTransport>(1).PeerAddresses.Values];
-        await using var client = RemoteClient.Connect(
+        await using var client = RaftClient.Connect(
             new() { Cluster = Cluster.Name, Addresses = addresses, RequestTimeout = TestHosts.MaxWait }, ListStateMachine.Instance);
         await WebHosts.WaitUntil(() => hosts.GetService<TcpTransport>(1).Clients.Count == 1);
         foreach (var command in new[] { "b", "c" }) await client.ProposeAsync(command);

@@ -26,7 +26,7 @@ public sealed class NodeStatusTests
             Role = NodeRole.Leader,
             Term = leader.GetState().CurrentTerm,
             Leader = leader.Id,
-            Configuration = ClusterConfiguration.Of(1, 2, 3),
+            Membership = ClusterConfiguration.Of(1, 2, 3),
             IsVoter = true,
             FailureTolerance = 1,
             ClusterIdentity = connected.Status.ClusterIdentity,
@@ -79,7 +79,7 @@ public sealed class NodeStatusTests
     {
         var node = ThreeNodeCluster.StartWithLeader().Join(4);
 
-        Assert.Equal(new NodeStatus { Id = node.Id, Configuration = ClusterConfiguration.Empty, FirstIndex = new(1) }, node.Status);
+        Assert.Equal(new NodeStatus { Id = node.Id, Membership = ClusterConfiguration.Empty, FirstIndex = new(1) }, node.Status);
     }
 
     [Fact]

@@ -38,8 +38,8 @@ public sealed class RaftNodeFailureTests
         cluster.GetResult(cluster.Leader.ProposeAsync("a"));
         var last = cluster.Leader.State.LastLog;
 
-        Assert.Equal(command, cluster.GetException<InvalidOperationException>(cluster.Leader.ProposeAsync(command)).Message);
-        Assert.Equal(command, cluster.GetException<InvalidOperationException>(cluster.Leader.TryProposeAsync(command)).Message);
+        Assert.Equal(command, cluster.GetException<ArgumentException>(cluster.Leader.ProposeAsync(command)).InnerException!.Message);
+        Assert.Equal(command, cluster.GetException<ArgumentException>(cluster.Leader.TryProposeAsync(command)).InnerException!.Message);
 
         Assert.Equal(last, cluster.Leader.State.LastLog);
         Assert.Equal(2, cluster.GetResult(cluster.Leader.ProposeAsync("b")));

@@ -203,6 +203,8 @@ public sealed class ApplicationEndpointTests : IAsyncLifetime
     {
         Assert.Equal("503 Rejected LowDiskSpace", await Ask(Reject(RejectionCause.LowDiskSpace)));
         Assert.Equal("413 Rejected TooLarge", await Ask(Reject(RejectionCause.TooLarge)));
+        Assert.Equal("422 Rejected ConditionFailed", await Ask(Reject(RejectionCause.ConditionFailed)));
+        Assert.Equal("503 Unavailable ", await Ask(new RaftRequestException(RequestFailure.Unavailable, "secret")));
         Assert.Equal("503 Unknown ", await Ask(new RaftRequestException(RequestFailure.Unknown, "secret")));
         Assert.Equal("409 Applied ", await Ask(new ResultLostException("secret")));
 

@@ -62,9 +62,9 @@ public sealed class CertsCommandTests : IAsyncLifetime
         await Run(cluster);
         (await Run(cluster, days: "3650")).Succeeds();
 
-        var tls = TlsOptions.FromPemFiles(GetPath("node-2.pem"), GetPath("node-2.key"), GetPath("ca.pem"));
+        var tls = TlsOptions.LoadPemFiles(GetPath("node-2.pem"), GetPath("node-2.key"), GetPath("ca.pem"));
         await using var transport = TcpTransport.Start(new(new(cluster), new(2), new(IPAddress.Loopback, 0)) { Tls = tls });
-        Assert.Equal(tls.CertificateAuthorities[0].NotAfter, transport.CertificateExpiry);
+        Assert.Equal(tls.CertificateAuthorities[0].NotAfter, (DateTimeOffset)transport.CertificateExpiry);
     }
 
     [Theory]
@@ -106,8 +106,8 @@ public sealed class CertsCommandTests : IAsyncLifetime
     {
         Assert.Equal(ExitCode.Success, (await ToolRun.Run("certs", "--cluster", "flags", "--client", "--out", GetPath(""))).Code);
 
-        var tls = Transport.TlsOptions.FromPemFiles(GetPath("client.pem"), GetPath("client.key"), GetPath("ca.pem"));
-        await using var client = RemoteClient.Connect(
+        var tls = Transport.TlsOptions.LoadPemFiles(GetPath("client.pem"), GetPath("client.key"), GetPath("ca.pem"));
+        await using var client = RaftClient.Connect(
             new() { Cluster = "flags", Addresses = ["localhost:1"], Tls = tls }, new FeatureFlags.Flags());
         Assert.Throws<ArgumentException>(
             () => Transport.TcpTransport.Start(new(new("flags"), new(1), FreePorts.GetEndPoint()) { Tls = tls }));

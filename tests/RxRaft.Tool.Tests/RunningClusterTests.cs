@@ -56,8 +56,8 @@ public sealed class RunningClusterTests : IAsyncLifetime
     {
         foreach (var id in new ulong[] { 2, 3 }) Serve(new Flags(), id);
         var options = new RaftClientOptions { Cluster = "flags", Addresses = [replicas.GetRaftAddress(2)] };
-        await using var first = RemoteClient.Connect(options, new Flags());
-        await using var second = RemoteClient.Connect(options, new Flags());
+        await using var first = RaftClient.Connect(options, new Flags());
+        await using var second = RaftClient.Connect(options, new Flags());
         await Replicas.WaitUntil(
             () => Task.FromResult(replicas.GetTransport(2).Clients.Count + replicas.GetTransport(3).Clients.Count == 4));
 
@@ -122,7 +122,7 @@ public sealed class RunningClusterTests : IAsyncLifetime
         (await replicas.RunAt(4, "remove", $"{leader}")).Succeeds($"S{leader} is removed");
 
         Assert.Equal(["a"], await replicas.GetFlags(4));
-        Assert.DoesNotContain(new NodeId(leader), replicas.GetNode(4).Status.Configuration.Members);
+        Assert.DoesNotContain(new NodeId(leader), replicas.GetNode(4).Status.Membership.Members);
     }
 
     [Fact]

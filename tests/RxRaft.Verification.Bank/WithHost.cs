@@ -18,7 +18,7 @@ internal static class WithHost
     public static async Task RunAsync(string folder, string[] addresses)
     {
         var hosts = await Task.WhenAll(StartAsync(1), StartAsync(2), StartAsync(3));
-        await using (var client = RemoteClient.Connect(
+        await using (var client = RaftClient.Connect(
             new() { Cluster = "bank", Addresses = addresses, RequestTimeout = TimeSpan.FromMinutes(2) }, new Bank()))
         {
             Require(await client.ProposeAsync(new Deposit("ada", 100), "first") == 100, "a command of a client");

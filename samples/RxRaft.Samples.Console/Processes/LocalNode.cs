@@ -143,7 +143,7 @@ internal sealed class LocalNode : IAsyncDisposable
         }
         catch (Exception exception) when (exception is OperationCanceledException or ObjectDisposedException or RaftRequestException)
         {
-            Report($"Leadership transfer to {candidates[0]} not completed in time", Severity.Warning);
+            Report($"Leadership transfer to {candidates[0]} not completed", Severity.Warning);
         }
     }
 

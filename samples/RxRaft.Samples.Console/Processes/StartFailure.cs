@@ -32,7 +32,7 @@ internal sealed record StartFailure(string Text, int ExitCode)
             if (!File.Exists(file)) throw new ArgumentException($"{option}: there is no file '{file}'");
         try
         {
-            var options = TlsOptions.FromPemFiles(files.Certificate, files.Key, files.Authority);
+            var options = TlsOptions.LoadPemFiles(files.Certificate, files.Key, files.Authority);
             return options.CertificateAuthorities.Count > 0
                 ? new() { CertificatePath = files.Certificate, PrivateKeyPath = files.Key, CertificateAuthorityPath = files.Authority }
                 : throw new ArgumentException($"--tls-ca: '{files.Authority}' contains no certificate");

@@ -58,7 +58,7 @@ internal static class NodeInfo
                 ("raft_node", status.Id.Value), ("raft_role", GetRoleName(status)), ("raft_term", status.Term.Value),
                 ("raft_leader", leader.Match(id => $"{id.Value}", () => "")),
                 ("raft_leader_address", leader.Bind(node.Options.ClientAddresses.Find).Match(Address.Format, () => "")),
-                ("raft_members", string.Join(',', status.Configuration.Members.Select(member => member.Value))),
+                ("raft_members", string.Join(',', status.Membership.Members.Select(member => member.Value))),
                 ("raft_commit_index", status.CommitIndex.Value), ("raft_applied_index", status.AppliedIndex.Value),
                 ("raft_lag", status.CommitIndex.Value - status.AppliedIndex.Value),
                 ("raft_health", $"{health.Status}".ToLowerInvariant()),
@@ -84,7 +84,7 @@ internal static class NodeInfo
 
     private static string GetRoleName(NodeStatus status) => status.Role switch
     {
-        _ when status.Configuration.IsEmpty => "waiting",
+        _ when status.Membership.IsEmpty => "waiting",
         NodeRole.Leader => "leader",
         NodeRole.Candidate => "candidate",
         NodeRole.PreCandidate => "precandidate",

@@ -35,7 +35,7 @@ internal sealed record StartupFailure(string Text, int ExitCode)
             if (!File.Exists(file)) return $"{option}: file '{file}' does not exist";
         try
         {
-            TlsOptions.FromPemFiles(files.Certificate, files.Key, files.Authority);
+            TlsOptions.LoadPemFiles(files.Certificate, files.Key, files.Authority);
             return None;
         }
         catch (Exception failure) when (failure is CryptographicException or IOException or UnauthorizedAccessException)

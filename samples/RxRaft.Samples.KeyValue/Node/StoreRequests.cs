@@ -102,9 +102,9 @@ internal static class StoreRequests
     internal static int CountReplicas(NodeStatus status, LogIndex index)
     {
         if (status.Role is NodeRole.Leader)
-            return status.MatchIndexes.Count(match => match.Value >= index && status.Configuration.IsVoter(match.Key));
+            return status.MatchIndexes.Count(match => match.Value >= index && status.Membership.IsVoter(match.Key));
 
-        return status.Configuration.VoterGroups.Max(CountOthersInQuorum);
+        return status.Membership.VoterGroups.Max(CountOthersInQuorum);
 
         int CountOthersInQuorum(IReadOnlyList<NodeId> voters) =>
             voters.Count == 0 ? 0 : voters.Count / 2 + 1 - (voters.Contains(status.Id) ? 1 : 0);

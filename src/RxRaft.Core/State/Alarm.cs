@@ -94,7 +94,7 @@ public enum AlarmKind
     /// <remarks>Correct the clocks that the message names, for example with NTP.</remarks>
     WallClockDisagrees = 13,
 
-    /// <summary>An item of the leader's outbox has waited for longer than the option <c>OutboxOptions.AlarmAge</c>.</summary>
+    /// <summary>An item of the leader's outbox has waited for longer than <c>OutboxOptions.AlarmAge</c>.</summary>
     /// <remarks>
     /// The message names the receiver, and why the item waits. Repair the receiver or the handler, or remove the item with a command. If
     /// a handler hangs, restart its node. If only this node cannot reach the receiver, run <c>rxraft transfer</c>.

@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 namespace RxRaft;
 
 /// <summary>
-/// Limits on the memory and work of a node. Requests that exceed a limit end with <see cref="RequestOutcome.Busy"/>.
+/// Limits on the memory and work of a node. Requests that exceed a limit are retried until their timeout.
 /// </summary>
 /// <remarks>All values must be above 0. The size of an entry is counted by <see cref="LogEntry.Size"/>.</remarks>
 public sealed record Limits
@@ -25,7 +25,7 @@ public sealed record Limits
     public long MaxInflightBytes { get; init; } = 4 << 20;
 
     /// <summary>
-    /// The maximum size of one command, in bytes, inclusive. Larger commands end with <see cref="RequestOutcome.Rejected"/>.
+    /// The maximum size of one command, in bytes, inclusive. Larger commands are rejected.
     /// Default: 1 MiB.
     /// </summary>
     public int MaxCommandBytes { get; init; } = 1 << 20;

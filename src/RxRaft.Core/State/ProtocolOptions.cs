@@ -62,7 +62,7 @@ public sealed record ProtocolOptions(
     /// <summary>
     /// How long the cluster keeps an unused session that is opened at this node, with the results of its last commands. A client that was
     /// idle opens a new one by itself. A command that is retried for longer than half this time may end with an unknown outcome.
-    /// At least twice the <c>RequestTimeout</c>, at most one day. Default: 1 hour.
+    /// At most one day. Keep it above twice the <c>RequestTimeout</c>. Default: 1 hour.
     /// </summary>
     /// <remarks>§6.3. It is measured in <see cref="ApplyContext.ElapsedTime"/>, so all nodes drop a session at the same entry.</remarks>
     public TimeSpan SessionLifetime { get; init; } = TimeSpan.FromHours(1);
@@ -120,7 +120,7 @@ public sealed record ProtocolOptions(
     /// </summary>
     public static readonly ProtocolOptions Paper = Default.WithElectionTimeout(TimeSpan.FromMilliseconds(150));
 
-    /// <summary>Returns these settings with another minimum election timeout, and with the two values that depend on it.</summary>
+    /// <summary>Returns these options with another minimum election timeout, and with the two values that depend on it.</summary>
     /// <param name="minimum">
     /// The new <see cref="MinElectionTimeout"/>. <see cref="MaxElectionTimeout"/> becomes twice this time, and
     /// <see cref="HeartbeatInterval"/> a third of it, but no more than by default.
@@ -143,14 +143,14 @@ public sealed record ProtocolOptions(
     /// </remarks>
     public TimeSpan LeaseDuration => MinElectionTimeout * (1 - ClockDriftBound);
 
-    /// <summary>Checks these settings and the first members of a cluster for one of its nodes.</summary>
+    /// <summary>Checks these options and the first members of a cluster for one of its nodes.</summary>
     /// <param name="self">The node that is to use the settings.</param>
     /// <param name="configuration">The first members of the cluster.</param>
     /// <returns>One text for each problem, with the name and the value of the setting. Empty if the node can start.</returns>
     internal Seq<string> FindProblems(NodeId self, ClusterConfiguration configuration) =>
         FindProblems().Concat(FindConfigurationProblems(self, configuration)).Strict();
 
-    /// <summary>Checks these settings for any node, for example one that will join a cluster later.</summary>
+    /// <summary>Checks these options for any node, for example one that will join a cluster later.</summary>
     /// <returns>One text for each problem, with the name and the value of the setting. Empty if the node can start.</returns>
     internal Seq<string> FindProblems() =>
         ProblemList.Of(

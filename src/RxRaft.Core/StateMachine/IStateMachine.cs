@@ -127,7 +127,7 @@ public interface IStateMachine<TState, TCommand, TResult>
     /// <summary>Converts results for snapshots. Stored results answer clients that retry a command (§6.3).</summary>
     /// <remarks>
     /// A snapshot drops a result that cannot be written, is read back differently, or has more than 16 MiB. The node logs a warning, and
-    /// a repeated request may get <see cref="RequestOutcome{TResult}.ResultLost"/>.
+    /// a repeated request may get a <c>ResultLostException</c>.
     /// </remarks>
     ISerializer<TResult> ResultSerializer { get; }
 

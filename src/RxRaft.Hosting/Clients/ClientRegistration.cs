@@ -26,8 +26,8 @@ internal static class ClientRegistration
     private static void AddRemote<TState, TCommand, TResult>(
         IServiceCollection services, IStateMachine<TState, TCommand, TResult> stateMachine, Func<IServiceProvider, RequestSender> connect)
     {
-        Add(services, provider => provider.GetRequiredService<RemoteClient<TState, TCommand, TResult>>());
-        services.AddSingleton(provider => new RemoteClient<TState, TCommand, TResult>(connect(provider), stateMachine));
+        Add(services, provider => provider.GetRequiredService<RaftClient<TState, TCommand, TResult>>());
+        services.AddSingleton(provider => new RaftClient<TState, TCommand, TResult>(connect(provider), stateMachine));
         FailureExitCode.AddTo(services);
         services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton<IScheduler>(DefaultScheduler.Instance);
@@ -42,7 +42,7 @@ internal static class ClientRegistration
         var name = $"{typeof(IRaftClient<TState, TCommand, TResult>)}";
         AddRemote(services, stateMachine, Connect);
         services.AddSingleton(provider =>
-            new RegisteredClient(provider.GetRequiredService<RemoteClient<TState, TCommand, TResult>>().Sender));
+            new RegisteredClient(provider.GetRequiredService<RaftClient<TState, TCommand, TResult>>().Sender));
         services.AddOptions<RaftClientOptions>(name).Configure(configure).ValidateOnStart();
         var subject = stateMachine is NoStateMachine ? "parts" : stateMachine.GetType().Name;
         services.AddSingleton<IValidateOptions<RaftClientOptions>>(new Validator(name, subject));

@@ -12,7 +12,7 @@ internal sealed record LeaseConnection(
     Func<LeaseCommand.Renew, CancellationToken, Task<LeaseResult>> RenewInLog)
 {
     public static LeaseConnection ForRemote<TState, TCommand, TResult>(
-        RemoteClient<TState, TCommand, TResult> client, ILeaseStateMachine<TState, TCommand, TResult> machine, IScheduler scheduler)
+        RaftClient<TState, TCommand, TResult> client, ILeaseStateMachine<TState, TCommand, TResult> machine, IScheduler scheduler)
     {
         return Create(RenewInMemoryAsync, client.ProposeAsync, machine, scheduler);
 

@@ -61,7 +61,7 @@ public sealed class LeaseKeeper : IDisposable
     /// <param name="scheduler">Runs the renewals. Dispose of it, and of the client, after the keeper.</param>
     /// <exception cref="ArgumentNullException">An argument is null.</exception>
     public static LeaseKeeper Create<TState, TCommand, TResult>(
-        RemoteClient<TState, TCommand, TResult> client, ILeaseStateMachine<TState, TCommand, TResult> stateMachine, LeaseOptions options,
+        RaftClient<TState, TCommand, TResult> client, ILeaseStateMachine<TState, TCommand, TResult> stateMachine, LeaseOptions options,
         LeaseScheduler scheduler)
     {
         ArgumentNullException.ThrowIfNull(client);

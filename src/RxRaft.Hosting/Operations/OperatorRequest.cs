@@ -43,8 +43,12 @@ internal sealed record OperatorReply(
     /// <summary>Comes with the status, if the sender has a leader.</summary>
     public AvailabilityReport? Availability { get; init; }
 
-    public static OperatorReply From(RequestOutcome outcome) =>
-        outcome.FindFailure() is { } failure ? new(failure.Failure, failure.Message, Cause: failure.Rejection?.Cause) : new();
+    public static OperatorReply From(RequestOutcome outcome) => outcome.FindFailure() switch
+    {
+        null => new(),
+        _ when outcome is RequestOutcome.NotLeader => new(RequestFailure.Unavailable, "The leader has changed: try again"),
+        var failure => new(failure.Failure, failure.Message, Cause: failure.Rejection?.Cause),
+    };
 
     public static OperatorReply CreateUnknown(string cause) =>
         new(RequestFailure.Unknown, $"{cause}, so the outcome is unknown: look at the status before you try again");

@@ -38,7 +38,7 @@ public sealed class RaftOperations
     /// <param name="cancellationToken">Ends the wait, which takes at most a second.</param>
     /// <exception cref="RaftRequestException">
     /// <see cref="RequestFailure.Rejected"/> if the other voters would be no quorum of available ones; the message names those
-    /// that are missing. <see cref="RequestFailure.Unavailable"/> without a leader. <see cref="RejectionCause.UnknownMember"/>
+    /// that are missing. <see cref="RequestFailure.Unavailable"/> without a leader. The cause is <see cref="RejectionCause.UnknownMember"/>
     /// if another node is named that has never been a member.
     /// </exception>
     /// <remarks>It reserves nothing: two nodes that ask at the same time may both succeed, so stop one at a time.</remarks>

@@ -1,7 +1,7 @@
 namespace RxRaft.Hosting;
 
 /// <summary>Limits for the readiness check. Exceeding the read timeout makes a node unhealthy; the others make it degraded.</summary>
-public sealed class RaftHealthOptions
+public sealed record RaftHealthOptions
 {
     /// <summary>Maximum number of entries in the log that are not applied yet. By default 10,000.</summary>
     public long MaxUnappliedEntries { get; set; } = 10_000;

@@ -21,8 +21,8 @@ internal static class StrictOptionsBinder
     /// <exception cref="InvalidOperationException">A value has the wrong type. The message contains both.</exception>
     /// <remarks>
     /// The validator reports these problems later, together with all others. The strict mode of the .NET binder is not enough,
-    /// because it stops at the first unknown name; its normal mode ignores unknown names. The <see cref="CommonNodeOptions.Protocol"/> have
-    /// no subsection: for an operator they are options like all others.
+    /// because it stops at the first unknown name; its normal mode ignores unknown names. The options of
+    /// <see cref="CommonNodeOptions.Protocol"/> have no subsection: for an operator they are options like all others.
     /// </remarks>
     public static void Bind(IConfiguration section, RaftOptions options)
     {

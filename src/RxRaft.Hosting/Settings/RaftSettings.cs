@@ -53,6 +53,8 @@ public sealed class RaftSettings
 
     /// <summary>Applies a change as <see cref="ChangeAsync"/> does, but does not throw for a condition that does not hold.</summary>
     /// <returns>False if one of its conditions does not hold. Then nothing has changed.</returns>
+    /// <exception cref="ArgumentException">A key or a value is invalid. Nothing has changed.</exception>
+    /// <exception cref="RaftRequestException">The change has timed out, or was rejected for another reason.</exception>
     public async Task<bool> TryChangeAsync(SettingsChange change, CancellationToken cancellationToken = default) =>
         (await ApplyAsync(change, cancellationToken).ConfigureAwait(false)).Outcome == SettingsOutcome.Applied;
 
@@ -83,7 +85,7 @@ public sealed class RaftSettings
     private async Task<string?> FindProblemAsync(SettingsState state, SettingsCommand command, CancellationToken cancellationToken)
     {
         var problem = validator.FindProblem(state, command);
-        return problem is null && client is RemoteClient<SettingsState, SettingsCommand, SettingsResult>
+        return problem is null && client is RaftClient<SettingsState, SettingsCommand, SettingsResult>
             ? await client.ReadAsync(SettingsPart.CreateCheck(validator), command, cancellationToken).ConfigureAwait(false)
             : problem;
     }

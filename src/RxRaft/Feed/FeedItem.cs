@@ -32,6 +32,7 @@ public abstract record FeedItem<TState, TCommand, TResult>
     public sealed record Applied : FeedItem<TState, TCommand, TResult>
     {
         private readonly TResult result;
+        private readonly string? missingResultReason;       // the equality of an option would start LanguageExt's scan of all types
 
         /// <summary>Creates the item of a command with its result.</summary>
         public Applied(FeedPosition position, TCommand command, TResult result) : base(position)
@@ -45,13 +46,17 @@ public abstract record FeedItem<TState, TCommand, TResult>
 
         /// <summary>What <c>Apply</c> has returned.</summary>
         /// <exception cref="ResultLostException">The result is missing: see <see cref="HasResult"/>.</exception>
-        public TResult Result => MissingResultReason is null ? result : throw new ResultLostException(MissingResultReason);
+        public TResult Result => missingResultReason is null ? result : throw new ResultLostException(missingResultReason);
 
         /// <summary>False if the result could not be serialized, sent or read. That happens only at a remote client.</summary>
-        public bool HasResult => MissingResultReason is null;
+        public bool HasResult => missingResultReason is null;
 
-        /// <summary>Why the result is missing, in English; null if it is not.</summary>
-        public string? MissingResultReason { get; init; }
+        /// <summary>Why the result is missing, in English; none if it is not.</summary>
+        public Option<string> MissingResultReason
+        {
+            get => Optional(missingResultReason);
+            init => missingResultReason = value.Case as string;
+        }
 
         /// <summary>Describes the item, also if its result is missing.</summary>
         public override string ToString() =>

@@ -8,6 +8,7 @@ internal sealed class FeedReader<TState, TCommand, TResult>(
 {
     private FeedPage<TState, TCommand, TResult>? page;      // only while it has commands left: a state must not stay in memory
     private int nextCommand;
+    private TCommand? filtered;                             // the command that the filter has seen last
 
     public FeedCursor<TState, TCommand, TResult> Cursor { get; } = new(feed, after);
 
@@ -35,8 +36,14 @@ internal sealed class FeedReader<TState, TCommand, TResult>(
     {
         var command = page!.Commands[nextCommand];
         var position = page.Position with { Index = command.Index };
-        return filter is null || Includes(filter, feed.Decode(position, command.Bytes), command.Result) ? (position, command) : null;
+        if (filter is null) return (position, command);
+
+        filtered = feed.Decode(position, command.Bytes);
+        return Includes(filter, filtered, command.Result) ? (position, command) : null;
     }
+
+    /// <summary>Deserializes what <see cref="PeekCommand"/> has returned last, unless the filter has needed that already.</summary>
+    public TCommand Decode(FeedPosition position, ReadOnlyMemory<byte> bytes) => HasFilter ? filtered! : feed.Decode(position, bytes);
 
     public void TakeCommand()
     {

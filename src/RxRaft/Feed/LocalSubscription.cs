@@ -12,7 +12,6 @@ namespace RxRaft;
 internal sealed class LocalSubscription<TState, TCommand, TResult> : IDisposable
 {
     private readonly FeedReader<TState, TCommand, TResult> reader;
-    private readonly NodeFeed<TState, TCommand, TResult> feed;
     private readonly bool allowReset;
     private volatile bool isDisposed;
 
@@ -21,7 +20,6 @@ internal sealed class LocalSubscription<TState, TCommand, TResult> : IDisposable
         Func<BoundFilter<TState, TCommand, TResult>>? bindFilter)
     {
         reader = new(feed, after, bindFilter?.Invoke());
-        this.feed = feed;
         this.allowReset = allowReset;
     }
 
@@ -115,6 +113,6 @@ internal sealed class LocalSubscription<TState, TCommand, TResult> : IDisposable
     {
         var next = reader.PeekCommand();
         reader.TakeCommand();
-        return next is var (position, command) ? new(position, feed.Decode(position, command.Bytes), command.Result) : null;
+        return next is var (position, command) ? new(position, reader.Decode(position, command.Bytes), command.Result) : null;
     }
 }

@@ -70,7 +70,7 @@ internal sealed class OutboxAttempts<T>(NodeRuntime node, Term term, TimeSpan ti
         if (cancellation.IsCancellationRequested)
         {
             throw new TimeoutException($"The handler returned after its timeout of {timeout}. "
-                + "Its work may be done, and will be repeated: raise OutboxOptions.Timeout");
+                + "Its work may be done, and will be repeated: raise OutboxOptions.HandlerTimeout");
         }
 
         void Cancel() => node.Threads.Observers.Run(() => LostTokens.CancelAndIgnoreFailures(cancellation));

@@ -13,7 +13,7 @@ public sealed record OutboxOptions
     public int ReceiverConcurrency { get; init; } = 16;
 
     /// <summary>The time after which a handler is cancelled, which counts as a failure. By default 1 min.</summary>
-    public TimeSpan Timeout { get; init; } = TimeSpan.FromMinutes(1);
+    public TimeSpan HandlerTimeout { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>The pause after the first failure of an item. It doubles with each further one. By default 1 s.</summary>
     public TimeSpan RetryDelay { get; init; } = TimeSpan.FromSeconds(1);
@@ -37,7 +37,7 @@ public sealed record OutboxOptions
 
         (string, TimeSpan)[] durations =
         [
-            (nameof(Timeout), Timeout), (nameof(RetryDelay), RetryDelay), (nameof(MaxRetryDelay), MaxRetryDelay),
+            (nameof(HandlerTimeout), HandlerTimeout), (nameof(RetryDelay), RetryDelay), (nameof(MaxRetryDelay), MaxRetryDelay),
             (nameof(AlarmAge), AlarmAge),
         ];
         foreach (var (name, duration) in durations)

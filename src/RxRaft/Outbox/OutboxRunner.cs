@@ -42,7 +42,7 @@ internal sealed class OutboxRunner<TState, TCommand, TResult, TItem>(
 
         dispatcher.SetHandingOver(LeaderDrain.IsHandingOver(node.State));
         dispatcher.BeginLease(
-            new(node.Runtime, term, options.Timeout, leaseLost) { Handle = handle, Remove = RemoveAsync, OnFailure = OnFailure });
+            new(node.Runtime, term, options.HandlerTimeout, leaseLost) { Handle = handle, Remove = RemoveAsync, OnFailure = OnFailure });
         var ended = new TaskCompletionSource();
         using (leaseLost.Register(ended.SetResult))
         using (node.LocalStates.Subscribe(_ => dispatcher.Refresh(), _ => { }))

@@ -253,7 +253,7 @@ internal sealed record OutboxSchedule<T>(OutboxOptions Options) : IReducer<Outbo
 
     private string DescribeWait(Entry entry) => (Running.GetValueOrDefault(entry.Item.Key), entry.Failure.Case) switch
     {
-        ({ } place, _) when Now - place.Since >= Options.Timeout + CancellationGrace =>
+        ({ } place, _) when Now - place.Since >= Options.HandlerTimeout + CancellationGrace =>
             "its handler hangs, and ignores the cancellation. Restart the node",
         (_, string failure) when entry.IsHandled => $"its work is done, but its removal fails with {failure}",
         (_, string failure) => $"its handler throws {failure}",

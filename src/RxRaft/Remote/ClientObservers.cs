@@ -40,5 +40,5 @@ internal sealed class ClientObservers(RaftClientOptions options)
     }
 
     private IObservable<T> Guard<T>(IObservable<T> stream, string name) =>
-        stream.DistinctUntilChanged().Guard(failure => options.OnObserverFailed($"{nameof(RemoteClient)}.{name}", failure));
+        stream.DistinctUntilChanged().Guard(failure => options.OnObserverFailed($"{nameof(RaftClient)}.{name}", failure));
 }

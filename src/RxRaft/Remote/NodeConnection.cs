@@ -9,7 +9,7 @@ namespace RxRaft;
 /// <summary>Waits for the replies to a request. Its methods must be quick: they run on the client's loop.</summary>
 internal interface IReplyReceiver
 {
-    /// <summary>In the ticks of <see cref="IEventLoop.Time"/>.</summary>
+    /// <summary>On the clock of <see cref="IEventLoop.Time"/>.</summary>
     Deadline Deadline { get; }
 
     /// <summary>Not called when the connection ends.</summary>

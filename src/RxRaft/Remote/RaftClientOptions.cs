@@ -3,8 +3,8 @@ using System.Threading;
 
 namespace RxRaft;
 
-/// <summary>Where a <see cref="RemoteClient{TState, TCommand, TResult}"/> finds its cluster, and how long it waits.</summary>
-/// <remarks>For <c>AddRaftClient</c> and <c>RemoteClient.Connect</c>. A client reads them once, when it is created.</remarks>
+/// <summary>Where a <see cref="RaftClient{TState, TCommand, TResult}"/> finds its cluster, and how long it waits.</summary>
+/// <remarks>For <c>AddRaftClient</c> and <c>RaftClient.Connect</c>. A client reads them once, when it is created.</remarks>
 public sealed record RaftClientOptions
 {
     /// <summary>The name of the cluster. Required.</summary>

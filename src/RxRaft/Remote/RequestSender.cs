@@ -74,7 +74,7 @@ internal sealed class RequestSender(RaftClientOptions options, ClientVersion ver
     public void ThrowIfClosed(CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        ObjectDisposedException.ThrowIf(Closed.IsCancellationRequested, typeof(RemoteClient));
+        ObjectDisposedException.ThrowIf(Closed.IsCancellationRequested, typeof(RaftClient));
     }
 
     public TimeSpan GetPause(Deadline deadline, int failures) =>

@@ -4,7 +4,7 @@ using System.Threading.Tasks;
 namespace RxRaft;
 
 /// <summary>Carries single attempts of a client to the cluster: through the node in this process, or over the network.</summary>
-/// <remarks>Thread-safe. It never retries: <see cref="RaftClient{TCommand, TResult}"/> does.</remarks>
+/// <remarks>Thread-safe. It never retries: <see cref="CommandProposer{TCommand, TResult}"/> does.</remarks>
 internal interface ICommandChannel<in TCommand, TResult>
 {
     /// <summary>Limits the time of the attempts, and pauses between them.</summary>

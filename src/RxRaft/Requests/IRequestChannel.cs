@@ -69,13 +69,22 @@ internal static class RequestChannelExtensions
         bool mayHaveEffect = false)
     {
         var deadline = channel.CreateDeadline();
-        for (var failures = 1; ; failures++)
+        var isUncertain = false;
+        try
         {
-            channel.ThrowIfClosed(cancellationToken);
-            var outcome = await attempt(deadline).ContinueInline();
-            if (outcome.IsApplied || outcome is RequestOutcome<T>.Rejected) return outcome.GetResult();
+            for (var failures = 1; ; failures++)
+            {
+                channel.ThrowIfClosed(cancellationToken);
+                var outcome = await attempt(deadline).ContinueInline();
+                if (outcome.IsApplied || outcome is RequestOutcome<T>.Rejected) return outcome.GetResult();
 
-            await channel.WaitBeforeRetry(deadline, failures, mayHaveEffect, cancellationToken).ContinueInline();
+                isUncertain |= mayHaveEffect && !outcome.HadNoEffect;
+                await channel.WaitBeforeRetry(deadline, failures, isUncertain, cancellationToken).ContinueInline();
+            }
+        }
+        catch (RaftRequestException failure) when (isUncertain && failure.Rejection is { } rejected)
+        {
+            throw RaftRequestException.ForRejectedRetry(rejected);
         }
     }
 

@@ -11,9 +11,8 @@ internal static class NodeOptionsValidation
     {
         ArgumentNullException.ThrowIfNull(options.Transport, nameof(options.Transport));
         ArgumentNullException.ThrowIfNull(options.Storage, nameof(options.Storage));
-        ArgumentNullException.ThrowIfNull(options.Protocol, nameof(options.Protocol));
-        ArgumentNullException.ThrowIfNull(options.Protocol.Limits, "Settings.Limits");
-        ArgumentNullException.ThrowIfNull(options.Protocol.Snapshots, "Settings.Snapshots");
+        ArgumentNullException.ThrowIfNull(options.Protocol.Limits, "Protocol.Limits");
+        ArgumentNullException.ThrowIfNull(options.Protocol.Snapshots, "Protocol.Snapshots");
 
         var problems = FindProblems(options).ToArray();
         if (problems.Length > 0) throw new ArgumentException(string.Join("; ", problems));

@@ -36,7 +36,7 @@ public sealed record RaftNodeOptions : CommonNodeOptions
     public Journal? Journal { get; init; }
 
     /// <summary><see cref="CommonNodeOptions.CheckDeterminism"/> with its default.</summary>
-    internal bool ChecksDeterminism => CheckDeterminism ?? "Development".Equals(
+    internal bool IsDeterminismChecked => CheckDeterminism ?? "Development".Equals(
         Environment.GetEnvironmentVariable("DOTNET_ENVIRONMENT") ?? Environment.GetEnvironmentVariable("ASPNETCORE_ENVIRONMENT"),
         StringComparison.OrdinalIgnoreCase);
 

@@ -81,7 +81,7 @@ internal sealed class LockServers(string name, bool isRedis, int count) : IDispo
         if (isRedis) return 0;
 
         // Only the connections of this client matter, so any state machine will do.
-        await using var client = RemoteClient.Connect(new() { Cluster = "locks", Addresses = addresses }, new Bank());
+        await using var client = RaftClient.Connect(new() { Cluster = "locks", Addresses = addresses }, new Bank());
         await LockComparison.PauseAsync(TimeSpan.FromSeconds(1));
         return (int)client.CurrentNode.IfNone(() => throw new InvalidOperationException("No voter answers")).Value - 1;
     }

@@ -29,8 +29,8 @@ internal sealed class HostedCluster<TState, TCommand, TResult>(
         await WaitForLeaderAsync();
     }
 
-    public RemoteClient<TState, TCommand, TResult> Connect() =>
-        RemoteClient.Connect(new() { Cluster = "service", Addresses = addresses }, machine);
+    public RaftClient<TState, TCommand, TResult> Connect() =>
+        RaftClient.Connect(new() { Cluster = "service", Addresses = addresses }, machine);
 
     /// <summary>Returns the total length of a node's files. A running node may delete one at any time.</summary>
     public long GetDiskBytes(RaftNode node) =>

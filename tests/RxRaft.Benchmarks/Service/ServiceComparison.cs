@@ -85,8 +85,8 @@ internal static class ServiceComparison
         var leader = bank.Leader;
         await CommitSample.CallAsync(() => leader.ProposeAsync(Deposit.Draw(), token), callers: 64, ProcessWarmUp);
         await MeasureAsync("RxRaft, the bank", () => leader.ProposeAsync(Deposit.Draw(), token), duration);
-        await MeasureAsync("RxRaft, the bank by RemoteClient", () => remote.ProposeAsync(Deposit.Draw(), token), duration);
-        await MeasureAsync("RxRaft, a read by RemoteClient", () => remote.ReadAsync(balance, Deposit.DrawAccount(), token), duration);
+        await MeasureAsync("RxRaft, the bank by RaftClient", () => remote.ProposeAsync(Deposit.Draw(), token), duration);
+        await MeasureAsync("RxRaft, a read by RaftClient", () => remote.ReadAsync(balance, Deposit.DrawAccount(), token), duration);
 
         await using (var recorded = new HostedCluster<ImmutableDictionary<string, long>, Deposit, long>(new Bank()) { HasJournals = true })
         {

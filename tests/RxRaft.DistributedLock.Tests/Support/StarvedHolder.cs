@@ -45,7 +45,7 @@ internal static class StarvedHolder
     private static void GiveUpLeadership(IHost host)
     {
         var node = host.Services.GetService<RaftNode>();
-        while (node?.Status is { Role: NodeRole.Leader, Configuration.Voters.Count: > 1 }) node.TransferLeadershipAsync(new(2)).Wait();
+        while (node?.Status is { Role: NodeRole.Leader, Membership.Voters.Count: > 1 }) node.TransferLeadershipAsync(new(2)).Wait();
     }
 
     private static void BlockAfterAwait(RaftNode node)

@@ -23,7 +23,7 @@ public sealed class ClientRegistrationTests
     [InlineData("Peers:1", "localhost:1", "Peers is not a known option")]
     [InlineData("RequestTimeout", "1", "RequestTimeout is '1', which would mean days")]
     [InlineData("SilenceTimeout", "0", "SilenceTimeout is 00:00:00")]
-    [InlineData("Tls:Certificate", "no.pem", "Tls:Certificate is not a known option")]
+    [InlineData("Tls:Certificate", "no.pem", "Tls:Certificate can be set only in code")]
     [InlineData("Tls:CertificatePath", "no.pem", "Tls:CertificatePath is 'no.pem': the file does not exist")]
     public async Task Invalid_option_fails_the_start_and_names_its_client(string name, string? value, string error)
     {
@@ -56,7 +56,7 @@ public sealed class ClientRegistrationTests
         var section = TestOptions.CreateSection([.. Valid, ("Tls:CertificatePath", "client.pem")]);
 
         // The binder of .NET 10 throws. That of .NET 11 creates options without a certificate, which the client refuses.
-        var failure = Record.Exception(() => RemoteClient.Connect(section.Get<RaftClientOptions>()!, ListStateMachine.Instance));
+        var failure = Record.Exception(() => RaftClient.Connect(section.Get<RaftClientOptions>()!, ListStateMachine.Instance));
 
         Assert.Contains("Tls", failure?.Message, StringComparison.Ordinal);
     }

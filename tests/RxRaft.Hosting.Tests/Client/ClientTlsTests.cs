@@ -38,9 +38,9 @@ public sealed class ClientTlsTests
         await using var cluster = StartCluster();
 
         Assert.Contains(
-            "may require TLS", await RemoteClientTests.GetFirstProblem(cluster, options => options), StringComparison.Ordinal);
+            "may require TLS", await RaftClientTests.GetFirstProblem(cluster, options => options), StringComparison.Ordinal);
         Assert.Contains(
-            "may not trust", await RemoteClientTests.GetFirstProblem(cluster,
+            "may not trust", await RaftClientTests.GetFirstProblem(cluster,
                 options => options with { Tls = Issue("client.test.rxraft", Theirs) }),
             StringComparison.Ordinal);
     }
@@ -63,7 +63,7 @@ public sealed class ClientTlsTests
         var tls = Issue("client.test.rxraft", Ours) with { CertificateAuthorities = [Theirs] };
 
         Assert.Contains(
-            "is not accepted", await RemoteClientTests.GetFirstProblem(cluster,
+            "is not accepted", await RaftClientTests.GetFirstProblem(cluster,
                 options => options with { Tls = tls }), StringComparison.Ordinal);
     }
 
@@ -121,7 +121,7 @@ public sealed class ClientTlsTests
 
         await client.ProposeAsync(new KeyValueCommand.Put("x", "1"));
         Assert.Throws<ArgumentException>(
-            () => cluster.Connect(options => options with { Tls = TlsOptions.FromPemFiles(certificate, key, authority) }));
+            () => cluster.Connect(options => options with { Tls = TlsOptions.LoadPemFiles(certificate, key, authority) }));
         directory.Delete(recursive: true);
 
         string GetPath(string name) => Path.Combine(directory.FullName, name);

@@ -25,7 +25,7 @@ public abstract class FailureContract : IDisposable
         var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1) with { MaxClockDrift = 0 };
         cluster = new(options.WithServices((_, services) => services.AddRaft(_ => { }, new Sum()).ServeClients(Plus)), new TestScheduler());
         cluster.Start();
-        if (service == typeof(RemoteClient<double, double, double>))
+        if (service == typeof(RaftClient<double, double, double>))
             remote = cluster.AddClient("client", services => services.AddRaftClient(_ => { }, new Sum()));
         cluster.RunFor(3 * Second);
         leader = (NodeId)cluster.Leader;
@@ -111,6 +111,17 @@ public abstract class FailureContract : IDisposable
         var failure = Fails<CommandStreamException>(() => client.ProposeInOrder(commands.ToAsyncEnumerable()).CountAsync().AsTask());
 
         Assert.Equal(isSafe, failure.IsRetrySafe);
+    }
+
+    [Fact]
+    public void Exception_of_the_source_cannot_make_a_stream_look_safe_to_retry()
+    {
+        var ofSource = new RaftRequestException(RequestFailure.Unavailable, "a read has timed out");
+        var commands = AsyncEnumerable.Range(0, 2).Select(number => number == 0 ? 1.0 : throw ofSource);
+
+        var failure = Fails<CommandStreamException>(() => client.ProposeInOrder(commands).CountAsync().AsTask());
+
+        Assert.Equal((false, ofSource), (failure.IsRetrySafe, failure.InnerException));
     }
 
     [Fact]
@@ -207,4 +218,4 @@ public sealed class NodeFailureTests() : FailureContract(typeof(RaftNode<double,
 
 public sealed class HostedClientFailureTests() : FailureContract(typeof(SumClient));
 
-public sealed class RemoteClientFailureTests() : FailureContract(typeof(RemoteClient<double, double, double>));
+public sealed class RemoteClientFailureTests() : FailureContract(typeof(RaftClient<double, double, double>));

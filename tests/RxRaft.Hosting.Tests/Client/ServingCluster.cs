@@ -97,15 +97,15 @@ internal sealed class ServingCluster : IAsyncDisposable
         return leader;
     }
 
-    public RemoteClient<StringMap, KeyValueCommand, Option<string>> Connect(
+    public RaftClient<StringMap, KeyValueCommand, Option<string>> Connect(
         Func<RaftClientOptions, RaftClientOptions>? configure = null) => Connect(KeyValueStateMachine.Instance, configure);
 
-    public RemoteClient<TState, TCommand, TResult> Connect<TState, TCommand, TResult>(
+    public RaftClient<TState, TCommand, TResult> Connect<TState, TCommand, TResult>(
         IStateMachine<TState, TCommand, TResult> program, Func<RaftClientOptions, RaftClientOptions>? configure = null)
     {
         string[] addresses = [.. Addresses.Values.Select(address => $"{address}")];
         var options = new RaftClientOptions { Cluster = Name.Name, Addresses = addresses, RequestTimeout = MaxWait };
-        var client = RemoteClient.Connect(configure?.Invoke(options) ?? options, program);
+        var client = RaftClient.Connect(configure?.Invoke(options) ?? options, program);
         clients.Add(client);
         return client;
     }

@@ -26,12 +26,12 @@ internal sealed class VirtualServingCluster
 
     public Member[] Members { get; }
 
-    public RemoteClient<StringMap, KeyValueCommand, Option<string>> Connect(
+    public RaftClient<StringMap, KeyValueCommand, Option<string>> Connect(
         Func<RaftClientOptions, RaftClientOptions>? configure = null)
     {
         string[] addresses = [.. Members.Select(member => $"{member.Address}")];
         var options = new RaftClientOptions { Cluster = Name.Name, Addresses = addresses, Network = Sockets.StartProcess(ClientHost) };
-        return RemoteClient.Connect(configure?.Invoke(options) ?? options, KeyValueStateMachine.Instance);
+        return RaftClient.Connect(configure?.Invoke(options) ?? options, KeyValueStateMachine.Instance);
     }
 
     /// <summary>Loses all packets between two hosts.</summary>

@@ -111,7 +111,7 @@ public sealed class ResolvedRaftOptionsTests
     {
         var options = new RaftOptions { Protocol = ProtocolOptions.Paper };
 
-        StrictOptionsBinder.Bind(TestOptions.CreateSection(("leaseReads", "true"), ("Limits:MaxSessions", "7")), options);
+        StrictOptionsBinder.Bind(TestOptions.CreateSection(("useLeaseReads", "true"), ("Limits:MaxSessions", "7")), options);
 
         Assert.Equal(ProtocolOptions.Paper with { UseLeaseReads = true, Limits = new() { MaxSessions = 7 } }, options.Protocol);
         Assert.Equal((false, new Limits()), (ProtocolOptions.Paper.UseLeaseReads, ProtocolOptions.Paper.Limits));

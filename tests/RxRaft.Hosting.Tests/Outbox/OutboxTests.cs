@@ -138,7 +138,7 @@ public sealed class OutboxTests
     {
         using var post = new OutboxCluster(
             delivery => delivery.Item.Value == "slow" ? delivery.Sleep(100) : delivery.Sleep(15, obeysToken: false),
-            limits: new() { Timeout = TimeSpan.FromSeconds(3), AlarmAge = TimeSpan.FromSeconds(13.5) });
+            limits: new() { HandlerTimeout = TimeSpan.FromSeconds(3), AlarmAge = TimeSpan.FromSeconds(13.5) });
         post.Add("deaf", "slow").Run(14);
 
         Assert.Equal([4, 5], post.GetPauses("slow"));
@@ -149,7 +149,7 @@ public sealed class OutboxTests
     public void Return_after_the_timeout_is_a_failure()
     {
         using var post = new OutboxCluster(
-            delivery => Task.WhenAny(delivery.Sleep(100)), limits: new() { Timeout = TimeSpan.FromSeconds(3) });
+            delivery => Task.WhenAny(delivery.Sleep(100)), limits: new() { HandlerTimeout = TimeSpan.FromSeconds(3) });
 
         Assert.Equal(["a"], post.Add("a").Run(5).Waiting);
         Assert.Equal((2, 1), (post.Deliveries.Count, Measure<long>(post, "failures")));
@@ -160,11 +160,11 @@ public sealed class OutboxTests
     {
         using var post = new OutboxCluster(
             delivery => delivery.Sleep(4, obeysToken: false),
-            limits: new() { Timeout = TimeSpan.FromSeconds(3), AlarmAge = TimeSpan.FromSeconds(6) });
+            limits: new() { HandlerTimeout = TimeSpan.FromSeconds(3), AlarmAge = TimeSpan.FromSeconds(6) });
 
         var alarm = Assert.Single(post.Add("a").Run(7).Leader.Status.Alarms);
 
-        Assert.Contains("may be done, and will be repeated: raise OutboxOptions.Timeout", alarm.Message);
+        Assert.Contains("may be done, and will be repeated: raise OutboxOptions.HandlerTimeout", alarm.Message);
     }
 
     [Fact]
@@ -174,7 +174,8 @@ public sealed class OutboxTests
         await using var hosts = await TestHosts.Start(1, (builder, raft) => builder.Services
             .AddScoped(_ => new TestHandler((_, _, token) => Block(token)))
             .AddRaft(raft, new PostStateMachine())
-            .AddOutbox<string, TestHandler>(outbox => outbox, key => new(Remove: key), new() { Timeout = TimeSpan.FromMilliseconds(200) }));
+            .AddOutbox<string, TestHandler>(
+                outbox => outbox, key => new(Remove: key), new() { HandlerTimeout = TimeSpan.FromMilliseconds(200) }));
 
         await hosts.GetService<RaftNode<Outbox<string>, PostCommand, int>>().ProposeAsync(new(["a"]));
 
@@ -238,12 +239,12 @@ public sealed class OutboxTests
     public void Wrong_options_are_refused_together()
     {
         var raft = new ServiceCollection().AddRaft(_ => { }, new PostStateMachine());
-        var wrong = new OutboxOptions { Concurrency = 0, Timeout = TimeSpan.FromDays(30) };
+        var wrong = new OutboxOptions { Concurrency = 0, HandlerTimeout = TimeSpan.FromDays(30) };
 
         var failure =
             Assert.Throws<ArgumentException>(() => raft.AddOutbox<string, TestHandler>(box => box, key => new(Remove: key), wrong));
 
-        Assert.StartsWith("Concurrency is 0: it must be at least 1; Timeout is 30.00:00:00", failure.Message);
+        Assert.StartsWith("Concurrency is 0: it must be at least 1; HandlerTimeout is 30.00:00:00", failure.Message);
     }
 
     [Fact]

@@ -46,7 +46,7 @@ public sealed class PartTests
     {
         using var test = new PartCluster(AddBoth);
 
-        var client = test.Use(GetProcess(test, isRemote: true), (RemoteClient<int, int, int> remote) => remote);
+        var client = test.Use(GetProcess(test, isRemote: true), (RaftClient<int, int, int> remote) => remote);
 
         Assert.Same(client.GetPart(Notes.Part), client.GetPart(Notes.Part));
     }

@@ -258,7 +258,7 @@ public sealed class SharedFeedTests : IDisposable
             .ServeClients());
         cluster = new SimulatedCluster(options, new TestScheduler()).Start();
         server = cluster.AddClient("web", services => services.AddRaftClient(_ => { }, machine));
-        var sender = cluster.Invoke(server, services => services.GetRequiredService<RemoteClient<Ledger, int, int>>().Sender);
+        var sender = cluster.Invoke(server, services => services.GetRequiredService<RaftClient<Ledger, int, int>>().Sender);
         feed = new(new(sender, machine), sender) { MaxBytes = windowBytes };
         Advance(5);
     }

@@ -76,7 +76,7 @@ public sealed class SimulatedClientMistakeTests : IDisposable
         Fails<NotSupportedException>("w1 is simulated", () => Cluster.Invoke(Cluster.AddClient("w1", AddCounter), _ => Connect()));
         Fails<NotSupportedException>("S1 is simulated", () => Cluster.Invoke(ServiceCluster.S1, _ => Connect()));
 
-        static object Connect() => RemoteClient.Connect(new() { Cluster = "shop", Addresses = ["127.0.0.1:1"] }, new OldShop());
+        static object Connect() => RaftClient.Connect(new() { Cluster = "shop", Addresses = ["127.0.0.1:1"] }, new OldShop());
     }
 
     [Fact]

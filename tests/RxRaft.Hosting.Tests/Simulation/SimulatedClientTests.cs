@@ -106,7 +106,7 @@ public sealed class SimulatedClientTests : IDisposable
         test.Cluster.Await(Operate(operations => operations.TransferLeadershipAsync(Spare)));
 
         Assert.Equal(1, test.Cluster.Await(test.Propose(worker, 1)));
-        Assert.Equal(Spare, test.Call(worker, counter => ((RemoteClient<int, int, int>)counter).CurrentNode));
+        Assert.Equal(Spare, test.Call(worker, counter => ((RaftClient<int, int, int>)counter).CurrentNode));
     }
 
     [Fact]
@@ -115,7 +115,7 @@ public sealed class SimulatedClientTests : IDisposable
         var worker = test.Connect();
         Cluster.Await(test.Propose(worker, 1));
         test.Advance(1);
-        var connections = test.Call(worker, counter => ((RemoteClient<int, int, int>)counter).Connections);
+        var connections = test.Call(worker, counter => ((RaftClient<int, int, int>)counter).Connections);
         var counts = new List<int>();
 
         connections.Select(all => all.Count(one => one.IsConnected)).DistinctUntilChanged().Append(-1).Subscribe(counts.Add);

@@ -43,7 +43,7 @@ public sealed class StoreRequestsTests
         Assert.Equal(0, StoreRequests.CountReplicas(CreateFollower(1, ClusterConfiguration.Empty), WriteIndex));
 
     private static NodeStatus CreateFollower(ulong self, ClusterConfiguration configuration) =>
-        new() { Id = new(self), Configuration = configuration };
+        new() { Id = new(self), Membership = configuration };
 
     /// <summary>Creates the status of node 1 as leader.</summary>
     private static NodeStatus CreateLeader(ClusterConfiguration configuration, params (ulong Id, ulong MatchIndex)[] followers) =>

@@ -79,7 +79,7 @@ internal static class Accounts
             cluster.GetNode<NewAccount.State, NewAccount.Command, long>(node);
 
         public string AwaitRejection<T>(Task<T> request) =>
-            Assert.Throws<RaftRequestException>(() => cluster.Await(request)).Message;
+            Assert.Throws<RaftRequestException>(() => cluster.Await(request)).Rejection!.Reason;
 
         /// <summary>Restarts nodes one by one with a version, and gives each a second.</summary>
         public void Deploy<TState, TCommand>(IStateMachine<TState, TCommand, long> version, params NodeId[] nodes)

@@ -38,7 +38,8 @@ public sealed class RequestTimeoutsTests
         if (hasSession) cluster.GetResult(cluster.Leader.ProposeAsync("a"));
         var node = MakeOnlyVoterWithHungStorage();
 
-        Assert.StartsWith($"the storage of {node.Id} has not written", WaitForTimeout(node.ProposeAsync("b")), StringComparison.Ordinal);
+        Assert.StartsWith($"the storage of {node.Id} has not written", WaitForTimeout(
+            node.ProposeAsync("b"), isInLog: hasSession), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -56,12 +57,10 @@ public sealed class RequestTimeoutsTests
         WaitForTimeout(node.ProposeAsync("b"));
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void TryProposeAsync_returns_Unknown_with_the_cause(bool hasSession)
+    [Fact]
+    public void TryProposeAsync_returns_Unknown_with_the_cause()
     {
-        if (hasSession) cluster.GetResult(cluster.Leader.ProposeAsync("a"));
+        cluster.GetResult(cluster.Leader.ProposeAsync("a"));
 
         var outcome = cluster.GetResult(MakeOnlyVoterWithHungStorage().TryProposeAsync("b"), seconds: 10.3);
 
@@ -131,13 +130,14 @@ public sealed class RequestTimeoutsTests
     }
 
     /// <summary>Checks that a new request ends neither early nor late, and returns the cause.</summary>
-    private string WaitForTimeout(Task request)
+    private string WaitForTimeout(Task request, bool isInLog = false)
     {
         cluster.AdvanceBy(9_999);
         Assert.False(request.IsCompleted);
         var failure = cluster.GetException<RaftRequestException>(request, seconds: 0.26);
         var cause = failure.TimeoutCause;
-        Assert.Equal($"The request timed out, and its outcome is unknown: {cause}", failure.Message);
+        Assert.Equal(!isInLog, failure.IsRetrySafe);
+        Assert.Equal($"The request timed out, and {(isInLog ? "its outcome is unknown" : "has had no effect")}: {cause}", failure.Message);
         return cause!;
     }
 }

@@ -29,7 +29,8 @@ public sealed class RetryPausesTests
         var clock = new HistoricalScheduler();
         var watch = clock.StartStopwatch();
         var pauses = new RetryPauses(
-            TimeSpan.FromMilliseconds(50), () => MonotonicTime.Zero + watch.Elapsed, clock, pause => pause.Execute());
+            TimeSpan.FromMilliseconds(50), () =>
+                MonotonicTime.Zero + watch.Elapsed, clock, new TestContinuations(pause => pause.Execute()));
         pauses.OnStep(ThreeNodeCluster.StartWithLeader().Follower.State);
         clock.AdvanceBy(TimeSpan.FromMilliseconds(leaderKnownFor));
 

@@ -172,10 +172,10 @@ public sealed class RaftNodeOptionsTests
         Assert.Throws<ArgumentNullException>("stateMachine", () => RaftNode.Join<int, int, int>(options, null!));
         Assert.Throws<ArgumentNullException>("Transport", () => RaftNode.Start(options with { Transport = null! }));
         Assert.Throws<ArgumentNullException>("Storage", () => RaftNode.Start(options with { Storage = null! }));
-        Assert.Throws<ArgumentNullException>("Settings", () => RaftNode.Start(options with { Protocol = null! }));
-        Assert.Throws<ArgumentNullException>("Settings.Limits", () => RaftNode.Start(
+        Assert.Throws<ArgumentNullException>("value", () => RaftNode.Start(options with { Protocol = null! }));
+        Assert.Throws<ArgumentNullException>("Protocol.Limits", () => RaftNode.Start(
             options with { Protocol = ValidSettings with { Limits = null! } }));
-        Assert.Throws<ArgumentNullException>("Settings.Snapshots", () => RaftNode.Start(
+        Assert.Throws<ArgumentNullException>("Protocol.Snapshots", () => RaftNode.Start(
             options with { Protocol = ValidSettings with { Snapshots = null! } }));
         Assert.Throws<ArgumentNullException>("options", () => RaftNode.Start(null!));
         Assert.Contains("InitialConfiguration is missing",

@@ -71,7 +71,7 @@ public sealed class SampledStateMachineTests
     {
         var node = development.Start(new DelegateStateMachine<int, (int, object)>(() => 0, (count, _) => count + 1));
 
-        var loss = Assert.Throws<SerializationLossException>(() => development.Await(node.ProposeAsync((1, 2))));
+        var loss = Assert.Throws<ArgumentException>(() => development.Await(node.ProposeAsync((1, 2))));
 
         Assert.Matches("command.Item2 is read back with another value", loss.Message);
     }

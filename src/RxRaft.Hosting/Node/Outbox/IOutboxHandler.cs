@@ -11,7 +11,7 @@ public interface IOutboxHandler<T>
     /// <param name="item">It is done <b>at least once</b>, so pass its key to the receiver, which must ignore repetitions.</param>
     /// <param name="fencingToken">A receiver that rejects lower tokens than it has seen is safe from a deposed leader.</param>
     /// <param name="cancellationToken">
-    /// Cancelled when the node loses its lease or stops, and after <see cref="OutboxOptions.Timeout"/>. A return after that does not
+    /// Cancelled when the node loses its lease or stops, and after <see cref="OutboxOptions.HandlerTimeout"/>. A return after that does not
     /// count as a success: the item is attempted again.
     /// </param>
     /// <remarks>

@@ -10,7 +10,7 @@ internal static class MetricTagValues
     public const string LeaderTimeout = "leader_timeout", ConnectionRefused = "connection_refused", NoLeader = "no_leader",
         Undecided = "undecided", Transfer = "transfer";
 
-    private const string NotLeader = "not_leader", Busy = "busy", Unknown = "unknown", Rejected = "rejected",
+    private const string NotLeader = "not_leader", Busy = "busy", Unknown = "unknown", Rejected = "rejected", Unavailable = "unavailable",
         SessionExpired = "session_expired", Cancelled = "cancelled", Stopped = "stopped", Failed = "failed", ResultLost = "result_lost";
 
     /// <summary>All reasons for a pre-vote and the election that follows it.</summary>
@@ -18,7 +18,7 @@ internal static class MetricTagValues
 
     /// <summary>All outcomes of a proposal.</summary>
     public static readonly string[] Outcomes =
-        [Applied, NotLeader, Busy, Unknown, Rejected, SessionExpired, Cancelled, Stopped, Failed, ResultLost];
+        [Applied, NotLeader, Busy, Unknown, Rejected, Unavailable, SessionExpired, Cancelled, Stopped, Failed, ResultLost];
 
     /// <summary>Converts a name in Pascal case: <c>NotLeader</c> to <c>not_leader</c>.</summary>
     public static string ToSnakeCase(string name) => string.Concat(name.Select((character, index) =>
@@ -42,6 +42,7 @@ internal static class MetricTagValues
     public static string ForOutcome(Exception failure) => failure switch
     {
         RaftRequestException { Failure: RequestFailure.Rejected } => Rejected,
+        RaftRequestException { Failure: RequestFailure.Unavailable } => Unavailable,
         RaftRequestException => Unknown,
         ResultLostException => ResultLost,
         OperationCanceledException => Cancelled,

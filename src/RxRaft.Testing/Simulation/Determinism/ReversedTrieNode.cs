@@ -25,7 +25,7 @@ internal class ReversedTrieNode : DispatchProxy
 
     public static IHashTries Tries { get; } = new LanguageExtTries();
 
-    private static object Wrap(Type nodeType, object inner, HashOrder order)
+    private static ReversedTrieNode Wrap(Type nodeType, object inner, HashOrder order)
     {
         var proxy = (ReversedTrieNode)Create(nodeType, typeof(ReversedTrieNode));
         (proxy.nodeType, proxy.Inner, proxy.order) = (nodeType, inner, order);

@@ -19,6 +19,8 @@ internal sealed class CommandSource<TCommand>(
     private Task<bool>? pendingRead;
     private ExceptionDispatchInfo? failure;
 
+    public Exception? Failure => failure?.SourceException;
+
     /// <summary>The number of commands that earlier runs have applied. Set it before the first read.</summary>
     public long Start { get; set; }
 

@@ -90,6 +90,9 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
         }
 
         if ((lostResult ?? invalidCommand) is { } cause) throw CreateException(cause);
+
+        // A source may use a cluster itself. Its exception must not tell the caller that this stream can be repeated.
+        if (appliedCount > 0 && source.Failure is RaftException { IsRetrySafe: true } ofSource) throw CreateException(ofSource);
         source.ThrowIfFailed();
         return false;
     }

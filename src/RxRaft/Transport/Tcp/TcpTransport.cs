@@ -125,8 +125,8 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
     /// <inheritdoc cref="ClientAdmission"/>
     internal ClientAdmission Clients { get; }
 
-    /// <summary>When the certificate of this node or one of its issuers expires, whichever is first. Null without TLS.</summary>
-    public DateTimeOffset? CertificateExpiry => tls?.Expiry;
+    /// <summary>When the certificate of this node or one of its issuers expires, whichever is first. None without TLS.</summary>
+    public Option<DateTimeOffset> CertificateExpiry => (tls?.Expiry).ToOption();
 
     /// <inheritdoc/>
     public long MaxMessageBytes => options.MaxFrameBytes;

@@ -92,7 +92,7 @@ internal sealed record CertificateUsage(string Name, string Oid, string Purpose)
         {
             var remedy = "Issue one with a P-256 or RSA 2048 key";
             if (!OperatingSystem.IsLinux())
-                remedy += $". This system may refuse a key that exists only in memory: use {nameof(TlsOptions.FromPemFiles)}";
+                remedy += $". This system may refuse a key that exists only in memory: use {nameof(TlsOptions.LoadPemFiles)}";
             return DescribeUnusable(tls, $"a TLS handshake with it fails ({failure.GetBaseException().Message}). {remedy}");
         }
     }

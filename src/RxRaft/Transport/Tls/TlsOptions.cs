@@ -54,13 +54,13 @@ public sealed record TlsOptions()
     /// <summary>The certificate of options that <see cref="Load"/> has returned.</summary>
     internal X509Certificate2 LoadedCertificate => Certificate ?? throw new InvalidOperationException("The certificates were not loaded");
 
-    /// <summary>Reads the certificates and the private key from PEM files once, now.</summary>
+    /// <summary>Reads the certificates and the private key from PEM files once. To follow renewals, set the paths instead.</summary>
     /// <param name="certificatePath">The certificate of this node. Its intermediate certificates may follow in the same file.</param>
     /// <param name="privateKeyPath">The private key of this node, not encrypted.</param>
     /// <param name="certificateAuthorityPath">The root certificates.</param>
     /// <exception cref="CryptographicException">A file does not contain a valid certificate or key.</exception>
     /// <exception cref="IOException">A file cannot be read.</exception>
-    public static TlsOptions FromPemFiles(string certificatePath, string privateKeyPath, string certificateAuthorityPath) =>
+    public static TlsOptions LoadPemFiles(string certificatePath, string privateKeyPath, string certificateAuthorityPath) =>
         PemFiles.Read(certificatePath, privateKeyPath, certificateAuthorityPath).Parse();
 
     /// <summary>Returns options with certificates instead of paths, or the problems with the files.</summary>

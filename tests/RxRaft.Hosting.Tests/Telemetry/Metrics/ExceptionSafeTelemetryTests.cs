@@ -49,9 +49,9 @@ public sealed class ExceptionSafeTelemetryTests
 
         using (new Activity("throw at start").Start()) Assert.Equal(1, await node.ProposeAsync("a").WaitAsync(TestHosts.MaxWait));
         using (new Activity("throw at end").Start()) Assert.Equal(2, await node.ProposeAsync("b").WaitAsync(TestHosts.MaxWait));
-        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => node.ProposeAsync(ListStateMachine.UnserializableCommand));
+        var failure = await Assert.ThrowsAsync<ArgumentException>(() => node.ProposeAsync(ListStateMachine.UnserializableCommand));
 
-        Assert.Equal((ListStateMachine.UnserializableCommand, 3), (failure.Message, exceptions));
+        Assert.Equal((ListStateMachine.UnserializableCommand, 3), (failure.InnerException!.Message, exceptions));
     }
 
     private void Throw()

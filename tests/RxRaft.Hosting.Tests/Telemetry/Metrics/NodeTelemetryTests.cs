@@ -25,7 +25,7 @@ public sealed class NodeTelemetryTests
 
         using var caller = new Activity("a request").Start();
         await node.ProposeAsync("a").WaitAsync(TestHosts.MaxWait);
-        await Assert.ThrowsAsync<InvalidOperationException>(() => node.ProposeAsync(ListStateMachine.UnserializableCommand));
+        await Assert.ThrowsAsync<ArgumentException>(() => node.ProposeAsync(ListStateMachine.UnserializableCommand));
 
         Assert.Equal(2, activities.Count);
         var (applied, failed) = (activities.First(), activities.Last());

@@ -22,7 +22,7 @@ public sealed class RaftMetricsTests
 
         await node.ProposeAsync("a").WaitAsync(TestHosts.MaxWait);
         await node.TryProposeAsync("b").WaitAsync(TestHosts.MaxWait);
-        await Assert.ThrowsAsync<InvalidOperationException>(() => node.ProposeAsync(ListStateMachine.UnserializableCommand));
+        await Assert.ThrowsAsync<ArgumentException>(() => node.ProposeAsync(ListStateMachine.UnserializableCommand));
         await Assert.ThrowsAsync<RaftRequestException>(() => node.ProposeAsync(tooLong).WaitAsync(TestHosts.MaxWait));
         Assert.IsType<RequestOutcome<int>.Rejected>(await node.TryProposeAsync(tooLong).WaitAsync(TestHosts.MaxWait));
 

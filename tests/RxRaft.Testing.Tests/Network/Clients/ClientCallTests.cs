@@ -18,8 +18,8 @@ public sealed class ClientCallTests
         var first = client.Remote.ReadStateAsync();
         world.Run(300);
         var second = client.Propose();
-        world.Await(first.IsUnknown, timeout - 301, timeout - 295, "A request ends at RequestTimeout");
-        world.Await(second.IsUnknown, 295, 305, "A request ends at RequestTimeout");
+        world.Await(first.HasTimedOut, timeout - 301, timeout - 295, "A request ends at RequestTimeout");
+        world.Await(second.HasTimedOut, 295, 305, "A request ends at RequestTimeout");
         using var cancellation = new CancellationTokenSource();
         var cancelled = Enumerable.Range(0, 5).Select(_ => client.Remote.ReadStateAsync(cancellation.Token)).ToList();
         nodes[0].Requests.Clear();
@@ -29,7 +29,7 @@ public sealed class ClientCallTests
         world.Check(nodes[0].Requests.Count <= 1, "A cancelled request that still waits is not sent");
         nodes[0].Answer = _ => new() { Retry = "too busy" };
         var repeated = client.Remote.ReadStateAsync();
-        world.Await(repeated.IsUnknown, timeout - 1, timeout + 5, "Retries end at RequestTimeout");
+        world.Await(repeated.HasTimedOut, timeout - 1, timeout + 5, "Retries end at RequestTimeout");
         world.CheckRange(nodes[0].Requests.Count, 3 + timeout / 260, 7 + timeout / 125, "Retries back off to 250 ms");
         var late = client.Remote.ReadStateAsync(cancellation.Token);
         world.Check(late.IsCanceled, "A cancelled token ends a request at once");

@@ -76,8 +76,8 @@ public sealed class ClientReplyTests
         nodes[0].Announce(1, 1);
         var younger = client.Remote.ReadStateAsync();
         var left = 196 - 2 * world.Plan.RoundTrip;
-        world.Await(older.IsUnknown, left - 1, left + 3, "A repeated request keeps its deadline");
-        world.Await(younger.IsUnknown, 297 - left, 303 - left, "A request ends at RequestTimeout");
+        world.Await(older.HasTimedOut, left - 1, left + 3, "A repeated request keeps its deadline");
+        world.Await(younger.HasTimedOut, 297 - left, 303 - left, "A request ends at RequestTimeout");
 
         // The first deadline passes while the second request pauses, which then returns behind the third one.
         _ = client.Remote.ReadStateAsync();
@@ -86,7 +86,7 @@ public sealed class ClientReplyTests
         world.Run(198 - world.Plan.Latency);
         _ = client.Remote.ReadStateAsync();
         nodes[0].Send(new() { Retry = "" });
-        world.Await(older.IsUnknown, 95, 103, "A repeated request keeps its deadline");
+        world.Await(older.HasTimedOut, 95, 103, "A repeated request keeps its deadline");
 
         // This route is old, so it does not shorten the pauses.
         nodes[0].Answer = _ => new() { Retry = "" };

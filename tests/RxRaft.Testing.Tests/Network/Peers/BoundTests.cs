@@ -63,7 +63,7 @@ public sealed class BoundTests
             !Outcomes.Throws<ArgumentException>(() => TcpTransport.Start(options).DisposeAsync().AsTask());
 
         static bool Connects(RaftClientOptions options) =>
-            !Outcomes.Throws<ArgumentException>(() => RemoteClient.Connect(options, Counter.Plain).DisposeAsync().AsTask());
+            !Outcomes.Throws<ArgumentException>(() => RaftClient.Connect(options, Counter.Plain).DisposeAsync().AsTask());
     });
 
     [Fact]

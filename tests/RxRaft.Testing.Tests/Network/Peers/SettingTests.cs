@@ -34,7 +34,7 @@ public sealed class SettingTests
             [client with { Addresses = [] }, client with { Addresses = ["10.0.0.1:1"] }, client with { SilenceTimeout = default }];
         world.HasBadInput = true;
         world.Check(wrongNodes.All(wrong => Try(() => TcpTransport.Start(wrong)).IsFail()), "Wrong options are refused");
-        world.Check(wrongClients.All(wrong => Try(() => RemoteClient.Connect(wrong, Counter.Plain)).IsFail()), "Wrong options are refused");
+        world.Check(wrongClients.All(wrong => Try(() => RaftClient.Connect(wrong, Counter.Plain)).IsFail()), "Wrong options are refused");
         world.Check(host.Process.LoopCount == 0, "No loop leaks");
     });
 

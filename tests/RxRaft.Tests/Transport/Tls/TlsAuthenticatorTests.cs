@@ -179,6 +179,6 @@ public sealed class TlsAuthenticatorTests
         File.WriteAllText(GetPath($"{node}.pem"), certificate.ExportCertificatePem());
         File.WriteAllText(GetPath($"{node}.key"), certificate.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem());
         File.WriteAllText(GetPath("authority.pem"), TrustedAuthority.ExportCertificatePem());
-        return TlsOptions.FromPemFiles(GetPath($"{node}.pem"), GetPath($"{node}.key"), GetPath("authority.pem"));
+        return TlsOptions.LoadPemFiles(GetPath($"{node}.pem"), GetPath($"{node}.key"), GetPath("authority.pem"));
     }
 }

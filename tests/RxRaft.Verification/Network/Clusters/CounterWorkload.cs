@@ -17,6 +17,7 @@ internal sealed class CounterWorkload
     private readonly CounterClient[] clients;
     private readonly List<FeedAudit> feeds;
     private readonly Dictionary<CounterClient, long> observed = [];
+    private readonly List<long> safeToRetry = [];
     private long highestReturned;
     private int openCalls;
 
@@ -44,7 +45,7 @@ internal sealed class CounterWorkload
             case 2: ProposeAndCancel(remote, command); break;
             case 3: Stream(remote); break;
             case 4: ProposeWithKey(command); break;
-            default: Track(remote.ProposeAsync(command), command); break;
+            default: Track(remote.ProposeAsync(command), command, isOnlyCall: true); break;
         }
     }
 
@@ -55,11 +56,12 @@ internal sealed class CounterWorkload
         foreach (var client in clients)
         {
             var call = client.Propose();
-            World.Await(() => (call = call.IsUnknown() ? client.Propose() : call).IsCompletedSuccessfully, limit, "A client recovers");
+            World.Await(() => (call = call.HasTimedOut() ? client.Propose() : call).IsCompletedSuccessfully, limit, "A client recovers");
         }
 
         World.Await(() => feeds.All(feed => feed.IsCurrent), limit, "Feeds become current");
         World.Await(() => observed.Values.All(value => value == cluster.Order.Count), limit, "Observed values become current");
+        World.Check(!cluster.Order.Intersect(safeToRetry).Any(), "A command that is safe to retry is never applied");
         var keepsAll = cluster.Limits.MaxFeedCommands > cluster.Order.Count;
         World.Check(!keepsAll || feeds.All(feed => feed.Resets == 0), "A feed has no needless reset");
     }
@@ -70,11 +72,11 @@ internal sealed class CounterWorkload
         observed[client] = value;
     }
 
-    private void ProposeAndCancel(RemoteClient<Padded, Padded, Padded> remote, Padded command)
+    private void ProposeAndCancel(RaftClient<Padded, Padded, Padded> remote, Padded command)
     {
         var cancellation = new CancellationTokenSource();
         World.After(World.Draw(0, 30), cancellation.Cancel);
-        Track(remote.ProposeAsync(command, cancellation.Token), command, cancellation.Token);
+        Track(remote.ProposeAsync(command, cancellation.Token), command, isOnlyCall: true, cancellation.Token);
     }
 
     private void ProposeWithKey(Padded command)
@@ -82,7 +84,7 @@ internal sealed class CounterWorkload
         foreach (var client in clients) Track(client.Remote.ProposeAsync(command, $"key {command.Value}"), command);
     }
 
-    private void Stream(RemoteClient<Padded, Padded, Padded> remote)
+    private void Stream(RaftClient<Padded, Padded, Padded> remote)
     {
         var (commands, floor) = (new Queue<Padded>(Enumerable.Range(0, 4).Select(_ => new Padded(World.NextNumber()))), highestReturned);
         openCalls++;
@@ -92,15 +94,16 @@ internal sealed class CounterWorkload
             () => World.Check(commands.Count == 0, "A stream has a result for each command"));
     }
 
-    private void Track(Task<Padded> call, Padded? command, CancellationToken token = default)
+    private void Track(Task<Padded> call, Padded? command, bool isOnlyCall = false, CancellationToken token = default)
     {
         var floor = highestReturned;
         openCalls++;
         call.ContinueInline().OnCompleted(() =>
         {
             openCalls--;
+            if (isOnlyCall && call.GetError() is RaftException { IsRetrySafe: true }) safeToRetry.Add(command!.Value);
             if (call.IsCompletedSuccessfully) CheckResult(call.Result.Value, command, floor);
-            else World.Check(token.IsCancellationRequested || call.IsUnknown(), "A call fails only by a timeout", $"{call.GetError()}");
+            else World.Check(token.IsCancellationRequested || call.HasTimedOut(), "A call fails only by a timeout", $"{call.GetError()}");
         });
     }
 

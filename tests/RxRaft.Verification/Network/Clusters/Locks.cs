@@ -54,7 +54,7 @@ internal static class Locks
         /// <summary>Like <see cref="RaftLockProvider.Connect"/>, but with the clock of the host and a fixed id.</summary>
         public Holder(Cluster cluster, int number, Action<Holder> onAcquired) : base(cluster.World, number)
         {
-            var remote = RemoteClient.Connect(CreateOptions(cluster.Founders, timeout: 2_000), LockStateMachine.Instance);
+            var remote = RaftClient.Connect(CreateOptions(cluster.Founders, timeout: 2_000), LockStateMachine.Instance);
             var id = new Guid(number, 0, 0, new byte[8]);
             var renewals = LeaseConnection.ForRemote(remote, LockStateMachine.Instance, Clock);
             var options = new LeaseOptions { Lifetime = TimeSpan.FromMilliseconds(Expiry) };

@@ -42,9 +42,9 @@ internal abstract class ClientHost(World world, int number) : Host(world, number
 internal sealed class CounterClient : ClientHost
 {
     public CounterClient(World world, int number, int[] hosts, double? timeout = null, Counter? version = null) : base(world, number) =>
-        Remote = RemoteClient.Connect(CreateOptions(hosts, timeout), version ?? Counter.Plain);
+        Remote = RaftClient.Connect(CreateOptions(hosts, timeout), version ?? Counter.Plain);
 
-    public RemoteClient<Padded, Padded, Padded> Remote { get; }
+    public RaftClient<Padded, Padded, Padded> Remote { get; }
 
     /// <summary>0 if it has none.</summary>
     public int Node => (int)Remote.CurrentNode.IfNone(default(NodeId)).Value;

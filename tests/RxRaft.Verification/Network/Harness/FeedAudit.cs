@@ -40,7 +40,8 @@ internal sealed class FeedAudit
             place = (place / step + 1) * step;
             World.Check(applied.Command.Value == cluster.Order.ElementAtOrDefault((int)place - 1), "A feed is in order, without a gap");
             World.Check(applied.HasResult ? applied.Result.Value == place : applied.Command.Value < 0, "A feed has the results");
-            World.Check(applied.Command.Value > 0 || applied.MissingResultReason?.Contains("cannot send") == true, "A loss has its reason");
+            World.Check(
+                applied.Command.Value > 0 || applied.MissingResultReason.IfNone("").Contains("cannot send"), "A loss has its reason");
             World.Check(item.Position.Index.Value > index, "Each command has its own position");
         }
 

@@ -57,4 +57,6 @@ internal static class Outcomes
     public static Exception? GetError(this Task call) => call.Exception?.InnerException;
 
     public static bool IsUnknown(this Task call) => call.GetError() is RaftRequestException { Failure: RequestFailure.Unknown };
+
+    public static bool HasTimedOut(this Task call) => call.GetError() is RaftRequestException { TimeoutCause: not null };
 }

@@ -18,7 +18,7 @@ internal sealed class OutboxCheck(SeededRandom random, Action<string> fail)
     {
         Concurrency = 1 + random.NextInt(6),
         ReceiverConcurrency = 3,
-        Timeout = TimeSpan.FromMilliseconds(100),
+        HandlerTimeout = TimeSpan.FromMilliseconds(100),
         RetryDelay = TimeSpan.FromMilliseconds(10),
         MaxRetryDelay = TimeSpan.FromMilliseconds(200),
     };
@@ -55,7 +55,7 @@ internal sealed class OutboxCheck(SeededRandom random, Action<string> fail)
             var runner = new OutboxRunner<JobState, JobCommand, bool, int>(
                 node, state => state.Jobs, key => new(JobAction.RemoveJob, Text: key),
                 (item, token, cancelled) => Handle(cluster, node, item, Term.FromFencingToken(token), cancelled), settings,
-                new(node.Runtime.Report, drainTimeout: settings.Timeout), (_, _, _) => { });
+                new(node.Runtime.Report, drainTimeout: settings.HandlerTimeout), (_, _, _) => { });
             _ = node.RunWhileLeaderAsync((token, lost) => runner.RunAsync(Term.FromFencingToken(token), lost));
         });
     }

@@ -12,7 +12,7 @@ namespace RxRaft;
 /// </para>
 /// </remarks>
 /// <param name="channel">Carries the attempts.</param>
-internal sealed class RaftClient<TCommand, TResult>(ICommandChannel<TCommand, TResult> channel)
+internal sealed class CommandProposer<TCommand, TResult>(ICommandChannel<TCommand, TResult> channel)
 {
     private readonly IRequestChannel requests = channel.Requests;
     private readonly Lock gate = new();
@@ -114,7 +114,7 @@ internal sealed class RaftClient<TCommand, TResult>(ICommandChannel<TCommand, TR
     }
 
     /// <summary>One call of <see cref="Propose"/>.</summary>
-    private sealed class Call(RaftClient<TCommand, TResult> client) : ClientCommand<TResult>
+    private sealed class Call(CommandProposer<TCommand, TResult> client) : ClientCommand<TResult>
     {
         private readonly TaskCompletionSource<TResult> completion = new(client.requests.CallerTaskOptions);
         private int failures;
@@ -149,7 +149,7 @@ internal sealed class RaftClient<TCommand, TResult>(ICommandChannel<TCommand, TR
     }
 
     /// <summary>One call of <see cref="TryPropose"/>.</summary>
-    private sealed class CallWithoutRetries(RaftClient<TCommand, TResult> client) : ClientCommand<TResult>
+    private sealed class CallWithoutRetries(CommandProposer<TCommand, TResult> client) : ClientCommand<TResult>
     {
         private readonly TaskCompletionSource<RequestOutcome<TResult>> completion = new();
 

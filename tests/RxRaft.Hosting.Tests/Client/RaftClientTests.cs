@@ -13,7 +13,7 @@ using static RxRaft.Testing.KeyValueCommand;
 
 namespace RxRaft.Client;
 
-public sealed class RemoteClientTests
+public sealed class RaftClientTests
 {
     private static readonly NodeId S1 = new(1);
     private static readonly RaftQuery<StringMap, string, string?> GetValue = ServingCluster.Get;
@@ -195,7 +195,7 @@ public sealed class RemoteClientTests
 
         using var faulty = cluster.Connect().States.Subscribe(_ => throw new FormatException("remote"));
 
-        await WaitUntil(() => errors.Contains("RemoteClient.States threw an exception and was unsubscribed: System.FormatException"));
+        await WaitUntil(() => errors.Contains("RaftClient.States threw an exception and was unsubscribed: System.FormatException"));
     }
 
     [Fact]
@@ -513,7 +513,7 @@ public sealed class RemoteClientTests
     {
         var options = new RaftClientOptions { Cluster = Name.Name, Addresses = [address] };
 
-        var failure = Assert.Throws<ArgumentException>(() => RemoteClient.Connect(options, KeyValueStateMachine.Instance));
+        var failure = Assert.Throws<ArgumentException>(() => RaftClient.Connect(options, KeyValueStateMachine.Instance));
 
         Assert.Matches($"'{address}'.*{error}", failure.Message);
     }
@@ -527,6 +527,6 @@ public sealed class RemoteClientTests
     }
 
     private static async Task AssertRejected(string error, Task request) => Assert.Contains(
-        error, (await Assert.ThrowsAsync<RaftRequestException>(() => request)).Message,
+        error, (await Assert.ThrowsAsync<RaftRequestException>(() => request)).Rejection!.Reason,
         StringComparison.Ordinal);
 }

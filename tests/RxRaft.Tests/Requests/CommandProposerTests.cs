@@ -6,7 +6,7 @@ using System.Threading.Tasks;
 namespace RxRaft.Tests;
 
 /// <summary>Commands that a client proposes at a node: forwarding, retries, limits, cancellation and shutdown.</summary>
-public sealed class RaftClientTests
+public sealed class CommandProposerTests
 {
     [Fact]
     public void Command_at_the_leader_returns_the_result_of_the_state_machine()
@@ -192,7 +192,7 @@ public sealed class RaftClientTests
         Assert.Throws<ArgumentNullException>("command", () => { _ = cluster.Leader.ProposeAsync(null!); });
         Assert.Throws<ArgumentNullException>("command", () => { _ = cluster.Leader.TryProposeAsync(null!); });
         Assert.Throws<ArgumentNullException>("read", () => { _ = cluster.Leader.ReadAsync<int>(null!); });
-        Assert.Throws<ArgumentNullException>("change", () => { _ = cluster.Leader.Operators.TryChangeMembership(null!); });
+        Assert.Throws<ArgumentNullException>("change", () => { _ = cluster.Leader.ChangeMembershipAsync(null!); });
         Assert.Throws<ArgumentNullException>("work", () => { _ = cluster.Leader.RunWhileLeaderAsync(null!); });
     }
 
@@ -206,8 +206,8 @@ public sealed class RaftClientTests
 
         Assert.All(new Task[] { command, singleAttempt }, task =>
         {
-            var exception = Assert.IsType<InvalidOperationException>(task.Exception?.InnerException);
-            Assert.Equal(ListStateMachine.UnserializableCommand, exception.Message);
+            var exception = Assert.IsType<ArgumentException>(task.Exception?.InnerException);
+            Assert.Equal(ListStateMachine.UnserializableCommand, exception.InnerException!.Message);
         });
         Assert.Equal(1, cluster.GetResult(cluster[1].ProposeAsync("a")));
     }

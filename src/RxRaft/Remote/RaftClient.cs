@@ -7,13 +7,13 @@ using Google.Protobuf;
 namespace RxRaft;
 
 /// <summary>Creates clients for processes outside a Raft cluster. In a host, use <c>AddRaftClient</c>.</summary>
-public static class RemoteClient
+public static class RaftClient
 {
     /// <summary>Creates a client, which connects in the background and keeps reconnecting. The cluster need not run yet.</summary>
     /// <param name="options">The cluster and its addresses.</param>
     /// <param name="stateMachine">That of the nodes, in any version. The client uses only its serializers and feature levels.</param>
     /// <exception cref="ArgumentException">An option is wrong; the message names every such option and its value.</exception>
-    public static RemoteClient<TState, TCommand, TResult> Connect<TState, TCommand, TResult>(
+    public static RaftClient<TState, TCommand, TResult> Connect<TState, TCommand, TResult>(
         RaftClientOptions options, IStateMachine<TState, TCommand, TResult> stateMachine)
     {
         ArgumentNullException.ThrowIfNull(stateMachine);
@@ -24,7 +24,7 @@ public static class RemoteClient
     /// <param name="options">The cluster and its addresses.</param>
     /// <param name="part">That of the nodes, in any version.</param>
     /// <exception cref="ArgumentException">An option is wrong; the message names every such option and its value.</exception>
-    public static RemoteClient<TState, TCommand, TResult> ConnectToPart<TState, TCommand, TResult>(
+    public static RaftClient<TState, TCommand, TResult> ConnectToPart<TState, TCommand, TResult>(
         RaftClientOptions options, RaftPart<TState, TCommand, TResult> part)
     {
         var wirePart = Encode(part);
@@ -33,7 +33,7 @@ public static class RemoteClient
     }
 
     /// <summary>Creates a client of a part, on the connections of another client.</summary>
-    internal static RemoteClient<TState, TCommand, TResult> ForPart<TState, TCommand, TResult>(
+    internal static RaftClient<TState, TCommand, TResult> ForPart<TState, TCommand, TResult>(
         RequestSender sender, RaftPart<TState, TCommand, TResult> part) => new(sender.ForPart(Encode(part)), part.StateMachine);
 
     private static Wire.Part Encode<TState, TCommand, TResult>(RaftPart<TState, TCommand, TResult> part)
@@ -60,16 +60,16 @@ public static class RemoteClient
 /// skips the JSON members that it does not know. Any request may be rejected with <see cref="RejectionCause.ClientTooOld"/> or
 /// <see cref="RejectionCause.UnsupportedFeatureLevel"/>. A query whose result it cannot read has <see cref="RejectionCause.QueryFailed"/>.
 /// </remarks>
-public sealed class RemoteClient<TState, TCommand, TResult> : IRaftClient<TState, TCommand, TResult>, IStreamContext, IAsyncDisposable
+public sealed class RaftClient<TState, TCommand, TResult> : IRaftClient<TState, TCommand, TResult>, IStreamContext, IAsyncDisposable
 {
     private readonly RequestSender sender;
     private readonly IStateMachine<TState, TCommand, TResult> stateMachine;
-    private readonly RaftClient<TCommand, TResult> client;
+    private readonly CommandProposer<TCommand, TResult> client;
     private readonly RemoteFeed<TState, TCommand, TResult> feed;
     private readonly CommandStreams<TCommand, TResult> streams;
     private readonly ConcurrentDictionary<(PartSupport Version, Type Types), object> parts = [];        // each has a session
 
-    internal RemoteClient(RequestSender sender, IStateMachine<TState, TCommand, TResult> stateMachine)
+    internal RaftClient(RequestSender sender, IStateMachine<TState, TCommand, TResult> stateMachine)
     {
         (this.sender, this.stateMachine) = (sender, stateMachine);
         var channel = new RemoteChannel<TState, TCommand, TResult>(sender, stateMachine);
@@ -128,7 +128,7 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IRaftClient<TState
         RaftPart<TPartState, TPartCommand, TPartResult> part)
     {
         ArgumentNullException.ThrowIfNull(part);
-        var found = parts.GetOrAdd((part.Support, part.GetType()), _ => RemoteClient.ForPart(sender, part));
+        var found = parts.GetOrAdd((part.Support, part.GetType()), _ => RaftClient.ForPart(sender, part));
         return (IRaftClient<TPartState, TPartCommand, TPartResult>)found;
     }
 
@@ -248,5 +248,5 @@ public sealed class RemoteClient<TState, TCommand, TResult> : IRaftClient<TState
     private IObservable<(LogIndex, T)> Observe<T>(Wire.Query query, ISerializer<T> serializer) =>
         sender.Observe(new() { Observe = query, Part = sender.Part }, reply => Decode(reply.Value, serializer))
             .Guard(failure => sender.ReportObserverFailure(
-                $"{nameof(RemoteClient)}.{(query.Name.Length == 0 ? nameof(States) : nameof(Observe))}", failure));
+                $"{nameof(RaftClient)}.{(query.Name.Length == 0 ? nameof(States) : nameof(Observe))}", failure));
 }
