@@ -18,7 +18,7 @@ public class RaftNode : IAsyncDisposable
 {
     internal RaftNode(NodeStateMachines machines) => (Machines, Runtime) = (machines, machines.Runtime);
 
-    private protected NodeStateMachines Machines { get; }
+    internal NodeStateMachines Machines { get; }
 
     /// <summary>False for what <see cref="GetPart"/> returns.</summary>
     private protected virtual bool OwnsNode => true;

@@ -32,6 +32,10 @@ internal sealed class AlarmJudge(Site site)
     /// <summary>For how many seconds an alarm may be missing, or may outlast its cause.</summary>
     private static int GetLimit(AlarmKind kind) => kind == AlarmKind.WallClockDisagrees ? 45 : 10;
 
+    /// <summary>A snapshot reaches the state machine only after the writes before it. Until then, only the disk is stalled.</summary>
+    private static bool WaitsForDisk(SwarmProcess node) =>
+        node.Storage.CurrentWriteDuration > SampleInterval && node.RunningNode!.Machines.Progress.CurrentWork is null;
+
     private bool WasPaused(SwarmProcess node) => site.Incidents.Exists(incident =>
         incident.Target == node && (incident.Trouble == Troubles.Pause || incident.Trouble == Troubles.Suspend));
 
@@ -43,7 +47,8 @@ internal sealed class AlarmJudge(Site site)
         AlarmKind.WritesStalled => node.Storage.CurrentWriteDuration > state.StorageStallTimeout / 2,
         AlarmKind.TimeoutsTooShort => node.Storage.SlowWriteCount >= 5 && state.Options.MinElectionTimeout <= TimeSpan.FromSeconds(2),
         AlarmKind.StateMachineStalled => node.Has(Troubles.StalledApply) && state.LastApplied < state.CommitIndex
-            && state.StateMachine.Stall.ForAll(work => !work.IsExpected) && !state.HasAlarm(AlarmKind.ApplyStopped),
+            && state.StateMachine.Stall.ForAll(work => !work.IsExpected) && !state.HasAlarm(AlarmKind.ApplyStopped)
+            && !WaitsForDisk(node),
         AlarmKind.MemberUnreachable => node.Uptime > UnreachableTime && !WasPaused(node)
             && site.Members.Exists(other => other.Downtime > UnreachableTime && state.Configuration.IsVoter(other.Node)),
         AlarmKind.RestoreUnconfirmed => state is { IsServicePaused: true, Role: Role.Leader },
