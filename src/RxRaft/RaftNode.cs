@@ -228,7 +228,7 @@ public class RaftNode : IAsyncDisposable
     /// </summary>
     /// <inheritdoc cref="ChangeMembershipAsync"/>
     public Task RemoveMemberAsync(NodeId node, CancellationToken cancellationToken = default) =>
-        Operators.TryRemoveMember(node, cancellationToken).ThrowIfFailed();
+        ChangeMembershipAsync(new MembershipChange.Remove(node), cancellationToken);
 
     /// <summary>Changes the members of the cluster. Call it at the leader.</summary>
     /// <returns>
@@ -246,7 +246,8 @@ public class RaftNode : IAsyncDisposable
     public Task ChangeMembershipAsync(MembershipChange change, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(change);
-        return Operators.TryChangeMembership(change, cancellationToken).ThrowIfFailed();
+        var unknown = change is MembershipChange.Remove(var member) ? Operators.RejectIfUnknown(member) : null;
+        return (unknown ?? Operators.TryChangeMembership(change, cancellationToken)).ThrowIfFailed();
     }
 
     /// <summary>
@@ -266,7 +267,7 @@ public class RaftNode : IAsyncDisposable
     /// the option <c>LeadershipTransferTimeout</c>.
     /// </remarks>
     public Task TransferLeadershipAsync(NodeId target, CancellationToken cancellationToken = default) =>
-        Operators.TryTransferLeadership(target, cancellationToken).ThrowIfFailed();
+        (Operators.RejectIfUnknown(target) ?? Operators.TryTransferLeadership(target, cancellationToken)).ThrowIfFailed();
 
     /// <summary>
     /// Keeps the node from becoming the leader until it is restarted. A host calls this by itself. Without one, call it before the

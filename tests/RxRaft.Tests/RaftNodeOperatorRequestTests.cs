@@ -59,6 +59,15 @@ public sealed class RaftNodeOperatorRequestTests
     }
 
     [Fact]
+    public void Id_that_has_never_been_a_member_is_rejected()
+    {
+        var leader = ThreeNodeCluster.StartWithLeader().Leader;
+
+        foreach (var call in new[] { leader.RemoveMemberAsync(new(9)), leader.TransferLeadershipAsync(new(9)) })
+            Assert.Equal(RejectionCause.UnknownMember, Assert.IsType<RaftRequestException>(call.Exception?.InnerException).Cause);
+    }
+
+    [Fact]
     public void Rejected_request_throws_with_its_cause()
     {
         var cluster = ThreeNodeCluster.StartWithLeader();

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace RxRaft;
 
 /// <summary>The index of an entry in the log, counted from 1. Index 0 is before the first entry.</summary>
@@ -8,10 +10,12 @@ public readonly record struct LogIndex(ulong Value) : IComparable<LogIndex>
     public static readonly LogIndex Zero;
 
     /// <summary>The next higher index.</summary>
+    [JsonIgnore]
     public LogIndex Next => new(checked(Value + 1));
 
     /// <summary>The next lower index.</summary>
     /// <exception cref="OverflowException">This is index 0.</exception>
+    [JsonIgnore]
     public LogIndex Previous => new(checked(Value - 1));
 
     /// <inheritdoc/>

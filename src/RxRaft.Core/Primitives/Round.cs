@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace RxRaft.Protocol;
 
 /// <summary>
@@ -16,6 +18,7 @@ public readonly record struct Round(ulong Value) : IComparable<Round>
     public static readonly Round Zero;
 
     /// <summary>The number of the next round.</summary>
+    [JsonIgnore]
     public Round Next => new(checked(Value + 1));
 
     /// <inheritdoc/>

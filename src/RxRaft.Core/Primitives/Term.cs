@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace RxRaft;
 
 /// <summary>A term, the logical clock of Raft. Terms only increase, and each has at most one leader.</summary>
@@ -10,6 +12,7 @@ public readonly record struct Term(ulong Value) : IComparable<Term>
 
     /// <summary>The term of the next election.</summary>
     /// <exception cref="OverflowException">This is the highest term, 2^64 - 1.</exception>
+    [JsonIgnore]
     public Term Next => new(checked(Value + 1));
 
     /// <summary>Returns the fencing token that leader work and the handlers of outboxes get in this term: the same number.</summary>

@@ -35,7 +35,7 @@ public sealed record RaftOptions : CommonNodeOptions
     /// cluster, its leader adds this node, unless it was removed before. The list never removes a member.
     /// This node announces its own entry. It learns the addresses of members that are added or move later from the log.
     /// </summary>
-    public Dictionary<string, string> Peers { get; } = [];
+    public Dictionary<string, string> Peers { get; init; } = [];
 
     /// <summary>Whether a blank node waits until an operator adds it, instead of bootstrapping a cluster or asking to join.</summary>
     public bool Join { get; set; }

@@ -89,11 +89,11 @@ public sealed class RaftClient<TState, TCommand, TResult> : IRaftClient<TState, 
     /// <summary>The problems with the client's own certificates, oldest first: the current value and every change.</summary>
     /// <remarks>
     /// They are <see cref="AlarmKind.CertificateExpiring"/> and <see cref="AlarmKind.CertificateRefused"/>, as in
-    /// <see cref="RaftNode.Alarms"/>. It completes after a disposal.
+    /// <see cref="RaftNode.Alarms"/>. The certificates are checked every second, first after one. It completes after a disposal.
     /// </remarks>
     public IObservable<IReadOnlyList<Alarm>> Alarms => sender.Pool.Observers.Alarms;
 
-    /// <summary>A copy of the options with which the client was created, also by <c>AddRaftClient</c>.</summary>
+    /// <summary>A shallow copy of the options with which the client was created, also by <c>AddRaftClient</c>.</summary>
     public RaftClientOptions Options => sender.Options.Copy();
 
     /// <summary>Called with the identity of the cluster that has answered, before the answer is used. By default null.</summary>

@@ -37,6 +37,17 @@ internal sealed class OperatorRequests(
     public Task<RequestOutcome> TryRemoveMember(NodeId member, CancellationToken cancellationToken = default) =>
         TryChangeMembership(new MembershipChange.Remove(member), cancellationToken);
 
+    /// <summary>At a leader, rejects an id that has never been a member. A typo must not look like a removal.</summary>
+    /// <returns>Null if the request may continue.</returns>
+    public Task<RequestOutcome>? RejectIfUnknown(NodeId id)
+    {
+        if (!node.IsRunning || node.State is not { Role: Role.Leader, Configuration: var members }) return null;
+        if (members.MemberSet.Contains(id) || members.Metadata.Removed.Contains(id)) return null;
+
+        var reason = $"{id} is not a member: the members are {members}";
+        return Task.FromResult<RequestOutcome>(new RequestOutcome.Rejected(RejectionCause.UnknownMember, reason));
+    }
+
     /// <summary>Submits a request, and waits for its outcome.</summary>
     public async Task<RequestOutcome> Submit(Func<RequestId, Input> createInput, CancellationToken cancellationToken)
     {
