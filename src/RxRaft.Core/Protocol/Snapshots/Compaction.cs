@@ -9,6 +9,7 @@ internal static class Compaction
 {
     private static readonly TimeSpan MinRetryDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxRetryDelayOfFullLog = TimeSpan.FromSeconds(5);
 
     /// <summary>Entries wait for a snapshot at most this long. Then the cluster tries to do without the node.</summary>
     private static readonly TimeSpan MaxSnapshotWait = TimeSpan.FromSeconds(10);
@@ -121,8 +122,8 @@ internal static class Compaction
 
         // A later program may drop the old level, and must then find nothing of it that it needs to read.
         var isNewLevel = IsAboveSnapshotLevel(state, state.Log.ConfigurationAt(state.LastApplied));
-        var isDue = compaction.Retry.Case is (MonotonicTime retryAt, _)
-            ? state.Now >= retryAt
+        var isDue = compaction.Retry.Case is (MonotonicTime retryAt, TimeSpan delay)
+            ? state.Now >= retryAt || IsRetryUrgent(state, sinceFailure: delay - (retryAt - state.Now))
             : SnapshotSchedule.IsDue(state) || state.Space.NeedsSnapshot || isNewLevel;
         if (!isDue || CatchUp.KeepsSnapshot(state) || state.HasAlarm(AlarmKind.ApplyStopped)) return state.ToTransition();
 
@@ -183,4 +184,8 @@ internal static class Compaction
 
         return state.AppliedSize + state.Log.EntriesBetween(state.LastApplied, index).Size;
     }
+
+    /// <summary>A node with a full log takes no commands. It must not wait for a minute after its disk has got room again.</summary>
+    private static bool IsRetryUrgent(NodeState state, TimeSpan sinceFailure) =>
+        sinceFailure >= MaxRetryDelayOfFullLog && !state.Space.IsShort && SpaceShortage.IsLogFull(state);
 }

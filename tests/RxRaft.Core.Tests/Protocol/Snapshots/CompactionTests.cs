@@ -335,6 +335,26 @@ public class CompactionTests
     }
 
     [Theory]
+    [InlineData(DiskSpace.Sufficient, 4_999, 0)]
+    [InlineData(DiskSpace.Sufficient, 5_000, 1)]
+    [InlineData(DiskSpace.Low, 5_000, 0)]
+    public void Node_with_a_full_log_retries_after_five_seconds_if_its_disk_has_room(DiskSpace disk, int milliseconds, int snapshots)
+    {
+        var follower = CreateFollower(commit: 4, Given.Settings with { Snapshots = new() { Bytes = 1 } }).Applied().State;
+        var full = follower with
+        {
+            Options = follower.Options with { Snapshots = new() { MaxLogBytes = 1 } },
+            Space = follower.Space with { Disk = disk },
+            Compaction = follower.Compaction with { Retry = (follower.Now, TimeSpan.FromSeconds(30)) },
+        };
+
+        var failed = full.Process(new Input.SnapshotFailed("no space")).State;
+        var later = failed.Receive(S2, Messages.Heartbeat(3, At(1, 10), commit: 4), milliseconds);
+
+        Assert.Equal(snapshots, later.Effects.OfType<Effect.TakeSnapshot>().Count());
+    }
+
+    [Theory]
     [InlineData(9, 1)]
     [InlineData(10, 0)]
     [InlineData(0, 0)]

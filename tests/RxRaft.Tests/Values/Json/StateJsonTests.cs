@@ -5,7 +5,7 @@ using System.Text.Json.Serialization;
 namespace RxRaft.Tests;
 
 /// <summary>The values that System.Text.Json alone would lose.</summary>
-public sealed class JsonOptionsTests
+public sealed class StateJsonTests
 {
     private static readonly JsonSerializerOptions WithFields = new(JsonSerializerDefaults.Web) { IncludeFields = true };
 
@@ -43,7 +43,7 @@ public sealed class JsonOptionsTests
 
     [Fact]
     public void Terms_and_indexes_survive() =>
-        Assert.Equal((new Term(2), new LogIndex(3)), Read<(Term, LogIndex)>(Write((new Term(2), new LogIndex(3)))));
+        Assert.Equal((new Term(2), new Page(3)), Read<(Term, Page)>(Write((new Term(2), new Page(3)))));
 
     [Fact]
     public void Format_is_the_one_that_earlier_versions_wrote_with_IncludeFields()
@@ -92,5 +92,10 @@ public sealed class JsonOptionsTests
 
         public override void Write(Utf8JsonWriter writer, Option<int> value, JsonSerializerOptions options) =>
             writer.WriteNumberValue(value.IfNone(0));
+    }
+
+    private readonly record struct Page(int Number)
+    {
+        public Page Next => new(Number + 1);
     }
 }
