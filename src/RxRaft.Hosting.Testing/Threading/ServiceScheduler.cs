@@ -7,7 +7,7 @@ namespace RxRaft.Testing;
 /// <summary>The scheduler that services inject. Unlike that of RxRaft's own code, it follows a date that the test moves.</summary>
 /// <param name="inner">That of the process.</param>
 /// <param name="getDateOffset">Returns by how much the date is ahead of that of the process.</param>
-internal sealed class ServiceScheduler(IScheduler inner, Func<TimeSpan> getDateOffset) : SchedulerLayer(inner), ISchedulerPeriodic
+internal sealed class ServiceScheduler(IScheduler inner, Func<TimeSpan> getDateOffset) : SchedulerLayer(inner)
 {
     /// <summary>Above the usual timeouts, such as the 100 s of an <c>HttpClient</c>. A new date must not fail a running request.</summary>
     private static readonly TimeSpan MaxShortWait = TimeSpan.FromMinutes(2);
@@ -17,7 +17,7 @@ internal sealed class ServiceScheduler(IScheduler inner, Func<TimeSpan> getDateO
     public override DateTimeOffset Now => Inner.Now + getDateOffset();
 
     /// <remarks>Without this, Rx would use a stopwatch, and add the time that was skipped to the next period.</remarks>
-    public IDisposable SchedulePeriodic<TState>(TState state, TimeSpan period, Func<TState, TState> action) =>
+    public override IDisposable SchedulePeriodic<TState>(TState state, TimeSpan period, Func<TState, TState> action) =>
         this.Schedule(state, period, (current, scheduleNext) => scheduleNext(action(current), period));
 
     /// <summary>Waits that are over end at once, in the order in which they were due.</summary>

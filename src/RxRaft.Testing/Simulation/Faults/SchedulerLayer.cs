@@ -7,7 +7,7 @@ namespace RxRaft.Testing;
 /// An action passes up to four layers. Through <see cref="IScheduler"/>, each would cost a closure and a generic virtual call, and be
 /// compiled again for every type of state. So layers give each other an <see cref="IWork"/>.
 /// </remarks>
-internal abstract class SchedulerLayer(IScheduler inner) : IScheduler, IStopwatchProvider, IServiceProvider
+internal abstract class SchedulerLayer(IScheduler inner) : IScheduler, ISchedulerPeriodic, IStopwatchProvider, IServiceProvider
 {
     private readonly SchedulerLayer? innerLayer = inner as SchedulerLayer;
 
@@ -30,6 +30,21 @@ internal abstract class SchedulerLayer(IScheduler inner) : IScheduler, IStopwatc
 
     public IDisposable Schedule<TState>(TState state, DateTimeOffset dueTime, Func<IScheduler, TState, IDisposable> action) =>
         EnqueueAt(new Work<TState>(this, state, action), dueTime);
+
+    /// <remarks>
+    /// Without this, System.Reactive 7.0.0 keeps the timer in a static event until it is disposed. A killed process disposes nothing, so
+    /// its whole simulation would stay in memory (findings/rx-interval-keeps-virtual-scheduler-alive.sh).
+    /// </remarks>
+    public virtual IDisposable SchedulePeriodic<TState>(TState state, TimeSpan period, Func<TState, TState> action)
+    {
+        var (clock, nextDue) = (StartStopwatch(), period);
+        return this.Schedule(period, repeat =>
+        {
+            nextDue += period;
+            state = action(state);
+            repeat(Scheduler.Normalize(nextDue - clock.Elapsed));
+        });
+    }
 
     public virtual IStopwatch StartStopwatch() => inner.StartStopwatch();
 
