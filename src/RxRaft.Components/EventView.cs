@@ -5,6 +5,7 @@ namespace RxRaft.Components;
 /// <param name="Time">The time, as it is to be shown.</param>
 /// <param name="Node">The name of the node, or an empty text.</param>
 /// <param name="Text">What happened and why. Line breaks are kept.</param>
+[Experimental("RXRAFT003")]
 public sealed record EventView(long Id, string Time, string Node, string Text)
 {
     /// <summary>Whether it stands out, like an election or a fault.</summary>

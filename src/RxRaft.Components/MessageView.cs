@@ -4,6 +4,7 @@ namespace RxRaft.Components;
 /// <param name="Link">The sender and the receiver.</param>
 /// <param name="Kind">Selects the shape and the colour.</param>
 /// <param name="Progress">The time since it was sent, and its latency.</param>
+[Experimental("RXRAFT003")]
 public sealed record MessageView(LinkView Link, MessageKind Kind, TimeProgress Progress)
 {
     /// <summary>Whether it is a reply. Replies are hollow.</summary>
@@ -16,9 +17,11 @@ public sealed record MessageView(LinkView Link, MessageKind Kind, TimeProgress P
 /// <summary>One direction between two nodes.</summary>
 /// <param name="From">The <see cref="NodeView.Name"/> of the sender.</param>
 /// <param name="To">The <see cref="NodeView.Name"/> of the receiver.</param>
+[Experimental("RXRAFT003")]
 public sealed record LinkView(string From, string To);
 
 /// <summary>The groups of messages that look different.</summary>
+[Experimental("RXRAFT003")]
 public enum MessageKind
 {
     /// <summary>AppendEntries without entries, and successful replies to any AppendEntries.</summary>

@@ -4,6 +4,7 @@ namespace RxRaft.Components;
 /// <param name="Name">A short name, such as <c>S1</c>; unique in the diagram.</param>
 /// <param name="Role">The role, or the reason why the node has none.</param>
 /// <param name="Term">The current term, or null if it is not known.</param>
+[Experimental("RXRAFT003")]
 public sealed record NodeView(string Name, DisplayedRole Role, ulong? Term)
 {
     /// <summary>Two or three words below the role, such as "voted for S2"; or null.</summary>
@@ -14,6 +15,7 @@ public sealed record NodeView(string Name, DisplayedRole Role, ulong? Term)
 }
 
 /// <summary>A role of §3.3, or a condition that matters more than the role.</summary>
+[Experimental("RXRAFT003")]
 public enum DisplayedRole
 {
     /// <summary>Nothing is known about the node.</summary>
@@ -47,6 +49,7 @@ public enum DisplayedRole
 /// <summary>The progress of a timer or a message.</summary>
 /// <param name="Elapsed">The time that has passed.</param>
 /// <param name="Total">The whole time.</param>
+[Experimental("RXRAFT003")]
 public readonly record struct TimeProgress(TimeSpan Elapsed, TimeSpan Total)
 {
     /// <summary>The CSS variables from which raft.css computes a position, in microseconds.</summary>
