@@ -39,7 +39,7 @@ public sealed class RequestTimeoutsTests
         var node = MakeOnlyVoterWithHungStorage();
 
         Assert.StartsWith($"the storage of {node.Id} has not written", WaitForTimeout(
-            node.ProposeAsync("b"), isInLog: hasSession), StringComparison.Ordinal);
+            node.ProposeAsync("b"), wasSent: hasSession), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -73,7 +73,7 @@ public sealed class RequestTimeoutsTests
         var node = cluster.Follower;
         cluster.GetResult(node.ProposeAsync("a"));
         cluster.Isolate(node);
-        WaitForTimeout(node.ProposeAsync("b"));
+        WaitForTimeout(node.ProposeAsync("b"), wasSent: true);
 
         var later = node.ProposeAsync("c");
         cluster.AdvanceBy(9_000);
@@ -130,14 +130,14 @@ public sealed class RequestTimeoutsTests
     }
 
     /// <summary>Checks that a new request ends neither early nor late, and returns the cause.</summary>
-    private string WaitForTimeout(Task request, bool isInLog = false)
+    private string WaitForTimeout(Task request, bool wasSent = false)
     {
         cluster.AdvanceBy(9_999);
         Assert.False(request.IsCompleted);
         var failure = cluster.GetException<RaftRequestException>(request, seconds: 0.26);
         var cause = failure.TimeoutCause;
-        Assert.Equal(!isInLog, failure.IsRetrySafe);
-        Assert.Equal($"The request timed out, and {(isInLog ? "its outcome is unknown" : "has had no effect")}: {cause}", failure.Message);
+        Assert.Equal(!wasSent, failure.IsRetrySafe);
+        Assert.Equal($"The request timed out, and {(wasSent ? "its outcome is unknown" : "has had no effect")}: {cause}", failure.Message);
         return cause!;
     }
 }
