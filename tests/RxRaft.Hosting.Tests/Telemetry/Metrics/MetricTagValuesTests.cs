@@ -12,6 +12,7 @@ public sealed class MetricTagValuesTests
             MetricTagValues.ForOutcome(new RequestOutcome<int>.Busy("")),
             MetricTagValues.ForOutcome(new RequestOutcome<int>.Unknown()),
             MetricTagValues.ForOutcome(new RequestOutcome<int>.Rejected(RejectionCause.Unspecified, "")),
+            MetricTagValues.ForOutcome(new RaftRequestException(RequestFailure.Unavailable, "")),
             MetricTagValues.ForOutcome(new RequestOutcome<int>.SessionExpired(new SessionId(1))),
             MetricTagValues.ForOutcome(new OperationCanceledException()),
             MetricTagValues.ForOutcome(new ObjectDisposedException("")),

@@ -114,7 +114,7 @@ public sealed class RaftMetricsTests
         collectors.ForEach(collector => collector.RecordObservableInstruments());
 
         Assert.Equal(
-            [5, 1, 4, 10, Enum.GetValues<ConnectionRejectionReason>().Length],
+            [5, 1, 4, 11, Enum.GetValues<ConnectionRejectionReason>().Length],
             collectors.Select(collector => collector.GetMeasurementSnapshot().Count(total => total.Value == 0)));
     }
 
