@@ -51,7 +51,7 @@ public enum StateMachineLoad
     /// <summary>It had more work than that.</summary>
     Busy = 1,
 
-    /// <summary>It was saturated within the last minute: see <see cref="StateMachineStatus.IsSaturated"/>.</summary>
+    /// <summary>It was saturated within 10 s, or as the leader within a minute: see <see cref="StateMachineStatus.IsSaturated"/>.</summary>
     Saturated = 2,
 
     /// <summary>

@@ -25,12 +25,14 @@ internal sealed class StateMachineMonitor(
 
     /// <summary>Emits an input for each change of the status. Subscribe only once.</summary>
     /// <param name="scheduler">Takes the samples. It must never run the state machine.</param>
+    /// <param name="isLeader">Says whether the node is the leader now.</param>
     /// <param name="wallClock">Is read with each sample, which saves a timer of its own.</param>
-    public IObservable<Input> Run(IScheduler scheduler, WallClockWatch? wallClock = null) => TakeSamples(scheduler).Publish(samples =>
-    {
-        var clockChanges = samples.Select(Input? (_) => wallClock?.FindChange()).Where(change => change is not null);
-        return Measure(samples).Merge(clockChanges.Select(change => change!));
-    });
+    public IObservable<Input> Run(IScheduler scheduler, Func<bool> isLeader, WallClockWatch? wallClock = null) =>
+        TakeSamples(scheduler, isLeader).Publish(samples =>
+        {
+            var clockChanges = samples.Select(Input? (_) => wallClock?.FindChange()).Where(change => change is not null);
+            return Measure(samples).Merge(clockChanges.Select(change => change!));
+        });
 
     private static int CountIntervalsAfter(StateMachineSample sample) => sample.Time - sample.LastWorkTime > IdleAfter ? IdleIntervals : 1;
 
@@ -43,22 +45,23 @@ internal sealed class StateMachineMonitor(
         .Select(Input (status) => new Input.StateMachineMeasured(status));
 
     /// <remarks>Not a periodic timer, which would make up for the samples that a pause has missed.</remarks>
-    private IObservable<StateMachineSample> TakeSamples(IScheduler scheduler) => Observable.Create<StateMachineSample>(observer =>
-    {
-        var sample = StateMachineSample.Initial;
-        return new RepeatingTimer(scheduler, SampleInterval, () =>
+    private IObservable<StateMachineSample> TakeSamples(IScheduler scheduler, Func<bool> isLeader) =>
+        Observable.Create<StateMachineSample>(observer =>
         {
-            sample = TakeSampleAfter(sample);
-            observer.OnNext(sample);
-            return CountIntervalsAfter(sample) * SampleInterval;
+            var sample = StateMachineSample.Initial;
+            return new RepeatingTimer(scheduler, SampleInterval, () =>
+            {
+                sample = TakeSampleAfter(sample, isLeader());
+                observer.OnNext(sample);
+                return CountIntervalsAfter(sample) * SampleInterval;
+            });
         });
-    });
 
-    private StateMachineSample TakeSampleAfter(StateMachineSample previous)
+    private StateMachineSample TakeSampleAfter(StateMachineSample previous, bool isLeader)
     {
         var sample = new StateMachineSample(previous.Time + CountIntervalsAfter(previous), progress.QueuedCount, progress.Position);
         var hasWorked = sample.IsBusy || sample.Position != previous.Position;
-        return sample with { LastWorkTime = hasWorked ? sample.Time : previous.LastWorkTime };
+        return sample with { LastWorkTime = hasWorked ? sample.Time : previous.LastWorkTime, IsLeader = isLeader };
     }
 
     private void NoteBlockedWork(LoadHistory history)

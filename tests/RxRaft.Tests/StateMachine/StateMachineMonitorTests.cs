@@ -38,7 +38,7 @@ public sealed class StateMachineMonitorTests
         progress.OnQueued(isSnapshot
             ? new StateMachineWorkItem.Restore(new(position, ClusterConfiguration.Of(1), 1), System.IO.Stream.Null)
             : new StateMachineWorkItem.Apply(Seq1(new LogEntry(position, new Payload.Configure(ClusterConfiguration.Of(1))))));
-        new StateMachineMonitor(progress, _ => "", clock).Run(clock)
+        new StateMachineMonitor(progress, _ => "", clock).Run(clock, isLeader: () => false)
             .Subscribe(input => last = ((Input.StateMachineMeasured)input).Status.Stall);
 
         clock.AdvanceBy(TimeSpan.FromMinutes(9));
@@ -62,7 +62,7 @@ public sealed class StateMachineMonitorTests
     public void Idle_state_machine_is_sampled_about_twice_per_second()
     {
         var scheduler = new CountingScheduler();
-        using var _ = new StateMachineMonitor(progress, _ => "", clock).Run(scheduler).Subscribe();
+        using var _ = new StateMachineMonitor(progress, _ => "", clock).Run(scheduler, isLeader: () => false).Subscribe();
 
         scheduler.AdvanceBy(TimeSpan.FromSeconds(100));
 
@@ -73,7 +73,7 @@ public sealed class StateMachineMonitorTests
     {
         progress.OnQueued(new StateMachineWorkItem.Apply(toSeq(Range(1, 9)).Map(index =>
             new LogEntry(new(new(1), new((ulong)index)), new Payload.Command(default, 0, new byte[index]))).Strict()));
-        new StateMachineMonitor(progress, command => $"{command.Bytes.Length} bytes", background).Run(clock)
+        new StateMachineMonitor(progress, command => $"{command.Bytes.Length} bytes", background).Run(clock, isLeader: () => false)
             .Subscribe(input => firstStall |= ((Input.StateMachineMeasured)input).Status.Stall);
     }
 

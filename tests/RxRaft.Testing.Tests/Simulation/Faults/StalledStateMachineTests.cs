@@ -136,6 +136,23 @@ public sealed class StalledStateMachineTests : IDisposable
         if (milliseconds < 1_000) Assert.Equal(StateMachineLoad.Saturated, Cluster.GetState(leader).StateMachine.Load);
     }
 
+    /// <summary>A preferred leader gets no leadership while it counts as saturated, which it is whenever it has to catch up.</summary>
+    [Theory]
+    [InlineData(true, StateMachineLoad.Saturated)]
+    [InlineData(false, StateMachineLoad.Low)]
+    public void Only_the_saturation_of_a_leader_is_remembered_for_more_than_10_s(bool isLeader, StateMachineLoad laterLoad)
+    {
+        var slow = isLeader ? leader : Followers[0];
+        getMillisecondsPerEntry = node => node == slow ? 500 : 0;
+        RunClients(count: 1, seconds: 3);
+        Assert.Equal(StateMachineLoad.Saturated, Cluster.GetState(slow).StateMachine.Load);
+
+        getMillisecondsPerEntry = _ => 0;
+        Cluster.RunFor(TimeSpan.FromSeconds(12));
+
+        Assert.Equal(laterLoad, Cluster.GetState(slow).StateMachine.Load);
+    }
+
     [Theory]
     [InlineData(50)]
     [InlineData(25)]
