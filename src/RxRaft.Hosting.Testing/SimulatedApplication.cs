@@ -93,7 +93,7 @@ internal sealed class SimulatedApplication : IProcessEnvironment, IDisposable
     {
         var builder = Host.CreateEmptyApplicationBuilder(new());
         var services = builder.Services;
-        services.Configure<RaftOptions>(options => options.Protocol = deployment.Settings);
+        services.Configure<RaftOptions>(options => options.Protocol = deployment.Protocol);
         RealSocketGuard.Forbid(Process, () => register(services));
         if (services.Count(service => IsNode(service) || IsRemoteClient(service)) > 1)
             throw new NotSupportedException($"{Process.Name} uses several Raft clusters, but a simulation has one: keep one call of "

@@ -5,8 +5,8 @@ namespace RxRaft.Testing;
 /// <summary>Gives valid values to the options that describe real machines. All other options are validated as they are.</summary>
 /// <param name="Name">That of the process.</param>
 /// <param name="Nodes">All nodes of the cluster.</param>
-/// <param name="Settings">What the test has set for the process. Its registration may override it.</param>
-internal sealed record SimulatedDeployment(string Name, IReadOnlyList<NodeId> Nodes, ProtocolOptions Settings)
+/// <param name="Protocol">What the test has set for the process. Its registration may override it.</param>
+internal sealed record SimulatedDeployment(string Name, IReadOnlyList<NodeId> Nodes, ProtocolOptions Protocol)
 {
     /// <summary>Returns by how much the date of its machine is wrong at the moment.</summary>
     public Func<TimeSpan> GetWallClockOffset { get; init; } = () => TimeSpan.Zero;

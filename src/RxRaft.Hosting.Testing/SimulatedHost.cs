@@ -17,7 +17,7 @@ internal sealed class SimulatedHost : INodeHost, INodeEnvironment
     public SimulatedHost(SimulatedHosts hosts, SimulatedNode node, Action<NodeId, IServiceCollection> register)
     {
         (cluster, this.node) = (hosts.Cluster, node);
-        var deployment = new SimulatedDeployment($"{node.Id}", cluster.Nodes, node.Deployment.Settings)
+        var deployment = new SimulatedDeployment($"{node.Id}", cluster.Nodes, node.Deployment.Protocol)
         {
             GetWallClockOffset = () => node.WallClockOffset,
         };

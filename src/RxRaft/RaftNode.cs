@@ -246,8 +246,9 @@ public class RaftNode : IAsyncDisposable
     public Task ChangeMembershipAsync(MembershipChange change, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(change);
-        var unknown = change is MembershipChange.Remove(var member) ? Operators.RejectIfUnknown(member) : null;
-        return (unknown ?? Operators.TryChangeMembership(change, cancellationToken)).ThrowIfFailed();
+        return change is MembershipChange.Remove(var member) && Operators.RejectIfUnknown(member) is { } unknown
+            ? Task.FromException(new RaftRequestException(unknown))
+            : Operators.TryChangeMembership(change, cancellationToken).ThrowIfFailed();
     }
 
     /// <summary>
@@ -267,7 +268,9 @@ public class RaftNode : IAsyncDisposable
     /// the option <c>LeadershipTransferTimeout</c>.
     /// </remarks>
     public Task TransferLeadershipAsync(NodeId target, CancellationToken cancellationToken = default) =>
-        (Operators.RejectIfUnknown(target) ?? Operators.TryTransferLeadership(target, cancellationToken)).ThrowIfFailed();
+        Operators.RejectIfUnknown(target) is { } unknown
+            ? Task.FromException(new RaftRequestException(unknown))
+            : Operators.TryTransferLeadership(target, cancellationToken).ThrowIfFailed();
 
     /// <summary>
     /// Keeps the node from becoming the leader until it is restarted. A host calls this by itself. Without one, call it before the

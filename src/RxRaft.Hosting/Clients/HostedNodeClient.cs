@@ -105,7 +105,16 @@ internal sealed class HostedNodeClient<TState, TCommand, TResult>(
 
         async IAsyncEnumerable<TResult> RunLater([EnumeratorCancellation] CancellationToken cancellationToken = default)
         {
-            var node = await WaitForNodeAsync(cancellationToken).ContinueInline();
+            IRaftClient<TState, TCommand, TResult> node;
+            try
+            {
+                node = await WaitForNodeAsync(cancellationToken).ContinueInline();
+            }
+            catch (RaftRequestException failure)
+            {
+                throw new CommandStreamException(appliedCount: 0, uncertainCount: 0, failure);
+            }
+
             await foreach (var result in run(node).WithCancellation(cancellationToken).ConfigureAwait(false)) yield return result;
         }
     }

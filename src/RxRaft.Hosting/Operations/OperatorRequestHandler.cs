@@ -50,7 +50,7 @@ internal sealed class OperatorRequestHandler(RaftNode node, StatusCollector stat
 
     private async Task<OperatorReply> DispatchAsync(NodeState state, OperatorRequest request)
     {
-        var (target, members) = (new NodeId(request.Node ?? 0), state.Configuration);
+        var target = new NodeId(request.Node ?? 0);
         switch (request.Operation)
         {
             case OperatorRequest.Add when await FindVoterProblemAsync(state, target, request.Address).ConfigureAwait(false) is { } problem:
@@ -59,18 +59,17 @@ internal sealed class OperatorRequestHandler(RaftNode node, StatusCollector stat
                 return await ChangeAsync(new MembershipChange.Add(target) { Address = request.Address }).ConfigureAwait(false);
             case OperatorRequest.AddLearner:
                 return await ChangeAsync(new MembershipChange.AddLearner(target) { Address = request.Address }).ConfigureAwait(false);
-            case OperatorRequest.Remove when members.MemberSet.Contains(target) || members.Metadata.Removed.Contains(target):
-                await NodeDrain.RunAsync(node, target, time).ConfigureAwait(false);
-                return await ChangeAsync(new MembershipChange.Remove(target)).ConfigureAwait(false);
-            case OperatorRequest.Transfer when members.MemberSet.Contains(target):
-                return await TransferAsync(target).ConfigureAwait(false);
             case OperatorRequest.Transfer when request.Node is null:
                 return ShutdownTransfer.SelectTarget(state, tried: []).Case is NodeId best
                     ? await TransferAsync(best).ConfigureAwait(false)
                     : new(RequestFailure.Rejected, $"No other voter can take over from {node.Id}: start or add one first");
-            case OperatorRequest.Remove or OperatorRequest.Transfer:
-                return new(
-                    RequestFailure.Rejected, $"{target} is not a member: the members are {members}", Cause: RejectionCause.UnknownMember);
+            case OperatorRequest.Remove or OperatorRequest.Transfer when node.Operators.RejectIfUnknown(target) is { } unknown:
+                return ToReply(unknown);
+            case OperatorRequest.Remove:
+                await NodeDrain.RunAsync(node, target, time).ConfigureAwait(false);
+                return await ChangeAsync(new MembershipChange.Remove(target)).ConfigureAwait(false);
+            case OperatorRequest.Transfer:
+                return await TransferAsync(target).ConfigureAwait(false);
             case OperatorRequest.StartOutbox:
                 return ToReply(await node.Operators.TryEndPause(ClusterPauses.Outbox).ConfigureAwait(false));
             case OperatorRequest.ConfirmRestore:

@@ -23,6 +23,17 @@ internal static class HostingOptionsValidation
         .Concat(options.Storage.Problems.Map(problem => $"{nameof(options.Storage)}:{problem}"))
         .Concat(Optional(options.Journal).ToSeq().Bind(journal => FindJournalProblems(options, journal))).Strict();
 
+    /// <summary>Returns a sentence for each option that must not be null, but is. The other checks would fail at it.</summary>
+    public static Seq<string> FindNulls(RaftOptions options) =>
+        Seq<(string Name, bool IsNull)>(
+            (nameof(options.Listen), options.Listen is null),
+            (nameof(options.Peers), options.Peers is null),
+            (nameof(options.Storage), options.Storage is null),
+            (nameof(options.Transport), options.Transport is null),
+            (nameof(options.Health), options.Health is null),
+            ($"{nameof(options.Journal)}:{nameof(options.Journal.Directory)}", options.Journal is { Directory: null }))
+        .Filter(option => option.IsNull).Map(option => $"{option.Name} is null: give it a value, or leave it out").Strict();
+
     private static Seq<string> FindJournalProblems(RaftOptions options, RaftJournalOptions journal) =>
         FindJournalDirectoryProblem(options, journal.Directory).ToSeq().Concat(journal.Problems)
             .Map(problem => $"{nameof(options.Journal)}:{problem}");

@@ -100,10 +100,10 @@ public sealed record RaftOptions : CommonNodeOptions
     internal Seq<string> BindingProblems { get; set; } = [];
 
     /// <summary>Returns the id that <see cref="IdFromHostName"/> derives: 1 for kv-0 and for kv-0.kv.default.</summary>
-    /// <returns>Null if the name does not end in a hyphen and a number.</returns>
-    public static ulong? GetIdFromHostName(string hostName)
+    /// <returns>None if the name does not end in a hyphen and a number.</returns>
+    public static Option<NodeId> GetIdFromHostName(string hostName)
     {
         ArgumentNullException.ThrowIfNull(hostName);
-        return OptionParsing.ParseIdFromHostName(hostName).Case is NodeId id ? id.Value : null;
+        return OptionParsing.ParseIdFromHostName(hostName).ToOption();
     }
 }

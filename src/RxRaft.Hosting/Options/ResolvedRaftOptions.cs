@@ -19,7 +19,9 @@ internal sealed record ResolvedRaftOptions(
     /// <param name="hostName">Used if <see cref="RaftOptions.IdFromHostName"/> is set.</param>
     public static Validation<string, ResolvedRaftOptions> Resolve(RaftOptions options, string hostName)
     {
-        var settings = options.Protocol;
+        if (HostingOptionsValidation.FindNulls(options) is { IsEmpty: false } nulls) return Fail<string, ResolvedRaftOptions>(nulls);
+
+        var protocol = options.Protocol;
         var resolved =
             (ParseCluster(options), ResolveNodeId(options, hostName), OptionParsing.ParseListenEndPoint(options.Listen),
                 ParsePeers(options), LoadTls(options.Tls))
@@ -31,8 +33,8 @@ internal sealed record ResolvedRaftOptions(
                     AllowPlaintext = options.AllowPlaintext,
                 },
                 options.Join ? None : Some(ClusterConfiguration.OfNodes(toSeq(peers.Keys))),
-                settings));
-        var problems = resolved.Match(valid => valid.Problems, failures => failures + settings.FindProblems())
+                protocol));
+        var problems = resolved.Match(valid => valid.Problems, failures => failures + protocol.FindProblems())
             + HostingOptionsValidation.FindProblems(options);
         return problems.IsEmpty ? resolved : Fail<string, ResolvedRaftOptions>(problems.Strict());
     }

@@ -28,7 +28,7 @@ internal sealed class SingleNode(IHostEnvironment? host = null) : IPostConfigure
 
         Describe(options, "development");
         options.IsSingleNodeAssumed = true;
-        if (options.Storage.SegmentBytes == FileStorageOptions.Default.SegmentBytes)
+        if (options.Storage?.SegmentBytes == FileStorageOptions.Default.SegmentBytes)
             options.Storage = options.Storage with { SegmentBytes = SmallSegmentBytes };
     }
 

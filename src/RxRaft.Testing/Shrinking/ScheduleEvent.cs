@@ -20,14 +20,14 @@ internal abstract record ScheduleEvent
 
     /// <summary>The node starts.</summary>
     /// <param name="ListedMembers">The members with which the node is started; empty if it is to be added later.</param>
-    /// <param name="Settings">Protocol settings, including the seed of the timeouts.</param>
+    /// <param name="Protocol">Protocol settings, including the seed of the timeouts.</param>
     /// <param name="Info">The node in the original run. Its start id and its levels are used again.</param>
     /// <param name="PreparedState">A new content of the node's storage; none to keep the existing one.</param>
     /// <param name="BackupNumber">
     /// The number of an earlier start of the node, if it gets back the storage that it had before that one.
     /// </param>
     public sealed record NodeStart(
-        int Number, TimeSpan At, NodeId Node, ClusterConfiguration ListedMembers, ProtocolOptions Settings, NodeInfo Info,
+        int Number, TimeSpan At, NodeId Node, ClusterConfiguration ListedMembers, ProtocolOptions Protocol, NodeInfo Info,
         Option<PersistentState> PreparedState, int? BackupNumber)
         : ScheduleEvent(Number, At, Node)
     {

@@ -99,7 +99,7 @@ internal sealed class ScheduledNode(
 
         // A part of a schedule may lack the upgrade that made the log readable.
         var boot = Raft.Boot(
-            id, start.ListedMembers, start.Settings, PersistentState,
+            id, start.ListedMembers, start.Protocol, PersistentState,
             NodeDeployment.FindPredictedStartId(PersistentState) ?? start.Info.StartId,
             maxLibraryLevel: Math.Max(start.Info.LibraryLevel, PersistentState.Log.Configuration.Metadata.LibraryLevel),
             parts: start.Info.Parts);

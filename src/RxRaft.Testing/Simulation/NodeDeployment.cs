@@ -8,7 +8,7 @@ internal sealed class NodeDeployment(NodeId id, SimulatedClusterOptions options)
     /// <summary>The node's <see cref="RaftNodeOptions.InitialConfiguration"/>; null if it waits to be added.</summary>
     public ClusterConfiguration? ListedMembers { get; set; } = options.NewMembers.Contains(id) ? null : options.Configuration;
 
-    public ProtocolOptions Settings { get; set; } = options.CustomizeProtocol(id, options.Protocol);
+    public ProtocolOptions Protocol { get; set; } = options.CustomizeProtocol(id, options.Protocol);
 
     /// <summary>Starts the node with its version of the state machine.</summary>
     public Func<RaftNodeOptions, RaftNode> StartNode { get; set; } = options.StartNode;
@@ -46,13 +46,13 @@ internal sealed class NodeDeployment(NodeId id, SimulatedClusterOptions options)
 
     private NodeInfo PredictFirstStart()
     {
-        var (startId, timeouts) = (GetStartId(PersistentState.Empty), Timeouts.From(Settings));
+        var (startId, timeouts) = (GetStartId(PersistentState.Empty), Timeouts.From(Protocol));
         return new(ClusterIdentity.None, new(startId), StartCount: 1, startId, ClusterMetadata.MaxLibraryLevel, timeouts, timeouts)
         {
             Parts = options.Parts,
-            FeatureLevelLimit = Settings.FeatureLevelLimit,
-            ServesLeaseReads = Settings.UseLeaseReads,
-            LeaderPriority = Settings.LeaderPriority,
+            FeatureLevelLimit = Protocol.FeatureLevelLimit,
+            ServesLeaseReads = Protocol.UseLeaseReads,
+            LeaderPriority = Protocol.LeaderPriority,
         };
     }
 }

@@ -139,7 +139,7 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
 
     /// <summary>Sets the timeouts in the settings for the next starts of a node.</summary>
     public void SetTimeouts(NodeId node, Timeouts timeouts) =>
-        nodesById[node].Deployment.Settings = timeouts.ApplyTo(nodesById[node].Deployment.Settings);
+        nodesById[node].Deployment.Protocol = timeouts.ApplyTo(nodesById[node].Deployment.Protocol);
 
     /// <summary>Sets another version of the state machine for the next starts of a node. Its types may differ.</summary>
     public void SetStateMachine<TState, TCommand, TResult>(NodeId node, IStateMachine<TState, TCommand, TResult> stateMachine) =>
@@ -147,7 +147,7 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
 
     /// <summary>Sets the <see cref="ProtocolOptions.FeatureLevelLimit"/> for the next starts of a node.</summary>
     public void SetFeatureLevelLimit(NodeId node, int? limit) =>
-        nodesById[node].Deployment.Settings = nodesById[node].Deployment.Settings with { FeatureLevelLimit = limit };
+        nodesById[node].Deployment.Protocol = nodesById[node].Deployment.Protocol with { FeatureLevelLimit = limit };
 
     /// <summary>Gives a node a later version of RxRaft, which understands the next library level, from its next start on.</summary>
     internal void Upgrade(NodeId node) => nodesById[node].Deployment.MaxLibraryLevel = ClusterMetadata.MaxLibraryLevel + 1;

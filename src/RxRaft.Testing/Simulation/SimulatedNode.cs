@@ -51,7 +51,7 @@ internal sealed class SimulatedNode
         stopwatch = clockScheduler.StartStopwatch();
         Storage = new SimulatedStorage(clockScheduler, random.Fork(), options.Storage);
         Storage.Initialize(Deployment.AddBootstrap(PersistentState.Empty), default);
-        State = CreateState(Deployment.Settings);
+        State = CreateState(Deployment.Protocol);
     }
 
     public NodeId Id => id;
@@ -92,7 +92,7 @@ internal sealed class SimulatedNode
     {
         ThrowIfRunning();
         Storage.Initialize(recovered, snapshot);
-        State = CreateState(Deployment.Settings);
+        State = CreateState(Deployment.Protocol);
     }
 
     public void RestoreStorage(StorageBackup backup)
@@ -111,7 +111,7 @@ internal sealed class SimulatedNode
     public void Start(INodeHosts? hosts)
     {
         ThrowIfRunning();
-        var settings = Deployment.Settings with { Seed = random.NextUInt64() };
+        var settings = Deployment.Protocol with { Seed = random.NextUInt64() };
         State = CreateState(settings);
         applyScheduler.DiscardDeferredActions();
         currentRun = new NodeRun(settings.Seed);

@@ -44,7 +44,7 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
         var faultKinds    = AddMachineFaults(ChooseFaultKinds(random), seed);
         var size          = ClusterSizes[random.NextInt(ClusterSizes.Count)];
         var isStorageSlow = random.NextBool(0.3);
-        var settings      = ChooseSettings(random);
+        var settings      = ChooseProtocol(random);
         var options       = SimulatedClusterOptions.Create(size, seed) with
         {
             NewMembers    = faultKinds.MembershipChanges ? [.. CreateNewMembers(size, random.NextInt(3))] : [],
@@ -57,7 +57,7 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
                 SessionLifetime = ChooseSessionLifetime(seed),
                 MinTerm = ChooseMinTerm(seed),
             },
-            CustomizeProtocol = ChooseSettingsCustomization(seed),
+            CustomizeProtocol = ChooseProtocolCustomization(seed),
         };
         var (faultCount, clientCount) = (6 + random.NextInt(15), 1 + random.NextInt(6));
         var plan = new SwarmPlan(options, faultKinds with { StorageLosses = random.NextBool(0.25) }, faultCount, clientCount)
@@ -187,7 +187,7 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
         ? StorageFaults.None
         : new(TimeSpan.FromMilliseconds(0.1), random.NextBetween(TimeSpan.FromMilliseconds(0.2), TimeSpan.FromMilliseconds(30)));
 
-    private static ProtocolOptions ChooseSettings(SeededRandom random)
+    private static ProtocolOptions ChooseProtocol(SeededRandom random)
     {
         var minElectionTimeout = random.NextBetween(TimeSpan.FromMilliseconds(150), TimeSpan.FromMilliseconds(400));
         var hasSmallLimits     = random.NextBool(0.4);
@@ -351,7 +351,7 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
     /// Chooses nodes that reject commands which other nodes accept, because their limit is lower. Most plans have none.
     /// </summary>
     /// <remarks>Uses its own random numbers, so that the rest of the plan does not depend on them.</remarks>
-    private static Func<NodeId, ProtocolOptions, ProtocolOptions> ChooseSettingsCustomization(ulong seed)
+    private static Func<NodeId, ProtocolOptions, ProtocolOptions> ChooseProtocolCustomization(ulong seed)
     {
         var random = new SeededRandom(seed ^ 0xD1FFE2);
         if (!random.NextBool(0.2)) return (_, settings) => settings;

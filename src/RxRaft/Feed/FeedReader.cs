@@ -39,7 +39,7 @@ internal sealed class FeedReader<TState, TCommand, TResult>(
         if (filter is null) return (position, command);
 
         filtered = feed.Decode(position, command.Bytes);
-        return Includes(filter, filtered, command.Result) ? (position, command) : null;
+        return filter.Includes(filtered, command.Result) ? (position, command) : null;
     }
 
     /// <summary>Deserializes what <see cref="PeekCommand"/> has returned last, unless the filter has needed that already.</summary>
@@ -51,32 +51,8 @@ internal sealed class FeedReader<TState, TCommand, TResult>(
     }
 
     /// <summary>Returns the subscriber's part of the state in a reset. For any thread.</summary>
-    public TState SelectState(TState state)
-    {
-        if (filter is null) return state;
-
-        try
-        {
-            return filter.SelectState(state);
-        }
-        catch (Exception failure)
-        {
-            throw filter.CreateError(failure);
-        }
-    }
+    public TState SelectState(TState state) => filter is null ? state : filter.SelectState(state);
 
     /// <summary>For any thread.</summary>
     public void Dispose() => Cursor.Dispose();
-
-    private static bool Includes(BoundFilter<TState, TCommand, TResult> filter, TCommand command, TResult result)
-    {
-        try
-        {
-            return filter.Includes(command, result);
-        }
-        catch (Exception failure)
-        {
-            throw filter.CreateError(failure);
-        }
-    }
 }

@@ -39,7 +39,10 @@ internal sealed class QueryTable<TState, TCommand, TResult>(NodeId node)
     public Either<Rejected, BoundFilter<TState, TCommand, TResult>> BindFilter(QueryCall call) => Bind(call, (query, argument) =>
     {
         var filter = query as IFeedFilter<TState, TCommand, TResult> ?? throw new InvalidOperationException("It is not a filter");
-        return filter.Bind(argument) with { CreateError = failure => new RaftRequestException(DescribeFailure(call.Name, failure)) };
+        var bound = filter.Bind(argument);
+        return new BoundFilter<TState, TCommand, TResult>(
+            state => RunFilter(call.Name, () => bound.SelectState(state)),
+            (command, result) => RunFilter(call.Name, () => bound.Includes(command, result)));
     });
 
     /// <summary>Creates the rejection for an exception of a query, a filter or their serializers.</summary>
@@ -48,6 +51,18 @@ internal sealed class QueryTable<TState, TCommand, TResult>(NodeId node)
     {
         var subject = name.Length == 0 ? "the whole state" : $"the query '{name}'";
         return new(RejectionCause.QueryFailed, $"{subject} has failed at {node}: {Handshake.SanitizeForLog(failure.Message)}");
+    }
+
+    private T RunFilter<T>(string name, Func<T> function)
+    {
+        try
+        {
+            return function();
+        }
+        catch (Exception failure)
+        {
+            throw new RaftRequestException(DescribeFailure(name, failure));
+        }
     }
 
     private Either<Rejected, T> Bind<T>(QueryCall call, Func<RaftQuery, ReadOnlyMemory<byte>, T> bind)

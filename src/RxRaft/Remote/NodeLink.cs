@@ -7,7 +7,7 @@ namespace RxRaft;
 internal sealed class NodeLink : IDisposable
 {
     /// <remarks>The first TLS handshake of a process is slow, whatever the silence timeout is.</remarks>
-    private static readonly DialSettings DialSettings =
+    private static readonly DialOptions DialOptions =
         new(Timeout: TimeSpan.FromSeconds(5), new(Min: TimeSpan.FromMilliseconds(20), Max: TimeSpan.FromSeconds(1)));
 
     private readonly RaftClientOptions options;
@@ -27,7 +27,7 @@ internal sealed class NodeLink : IDisposable
         Action<LinkCondition> report, Func<LinkUrgency> getUrgency)
     {
         (this.options, this.loop, this.report, this.getUrgency) = (options, loop, report, getUrgency);
-        dialer = new(options.Network, loop, DialSettings, LanguageExt.Prelude.Seq1(PeerAddress.Parse(address)!.ToHostAddress()))
+        dialer = new(options.Network, loop, DialOptions, LanguageExt.Prelude.Seq1(PeerAddress.Parse(address)!.ToHostAddress()))
         {
             ShakeHands = shakeHands,
             OnConnected = Use,

@@ -39,13 +39,12 @@ internal sealed class OperatorRequests(
 
     /// <summary>At a leader, rejects an id that has never been a member. A typo must not look like a removal.</summary>
     /// <returns>Null if the request may continue.</returns>
-    public Task<RequestOutcome>? RejectIfUnknown(NodeId id)
+    public RequestOutcome.Rejected? RejectIfUnknown(NodeId id)
     {
         if (!node.IsRunning || node.State is not { Role: Role.Leader, Configuration: var members }) return null;
         if (members.MemberSet.Contains(id) || members.Metadata.Removed.Contains(id)) return null;
 
-        var reason = $"{id} is not a member: the members are {members}";
-        return Task.FromResult<RequestOutcome>(new RequestOutcome.Rejected(RejectionCause.UnknownMember, reason));
+        return new(RejectionCause.UnknownMember, $"{id} is not a member: the members are {members}");
     }
 
     /// <summary>Submits a request, and waits for its outcome.</summary>

@@ -41,6 +41,7 @@ internal static class NodeBoot
         var minTerm = options.Protocol.MinTerm ?? options.Time.DefaultMinTerm;
         var settings = options.Protocol with { MinTerm = minTerm };
         return Raft.Boot(
-            options.Id, members, settings, recovered, startId, options.Transport.Address, options.Simulation.MaxLibraryLevel, parts);
+            options.Id, members, settings, recovered, startId, options.Transport.Address.Case as string,
+            options.Simulation.MaxLibraryLevel, parts);
     }
 }

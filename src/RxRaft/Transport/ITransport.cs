@@ -97,8 +97,8 @@ public interface ITransport
     [Experimental("RXRAFT001")]
     void SetClusterIdentity(ClusterIdentity identity) { }
 
-    /// <summary>Where other nodes can reach this one. The leader records it in the log. Constant; by default null: unknown.</summary>
-    string? Address => null;
+    /// <summary>Where other nodes can reach this one. The leader records it in the log. Constant; by default none: unknown.</summary>
+    Option<string> Address => None;
 
     /// <summary>Checks an address that an operator has given, and returns it in the form of <see cref="Address"/>. Any thread.</summary>
     /// <exception cref="FormatException">The transport cannot use the address; the message says why. By default always.</exception>

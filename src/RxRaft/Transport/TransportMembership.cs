@@ -32,7 +32,7 @@ internal sealed class TransportMembership(ITransport transport)
             var unknown = change.NamedMembers.Filter(member => member != transport.NodeId && !transport.IsKnownNode(member)).Strict();
             return unknown.IsEmpty
                 ? null
-                : $"the transport does not know {string.Join(", ", unknown)}{(transport.Address is null ? "" : ": give an address")}";
+                : $"the transport does not know {string.Join(", ", unknown)}{(transport.Address.IsNone ? "" : ": give an address")}";
         }
 
         try

@@ -1,3 +1,4 @@
+using System.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.Configuration;
@@ -70,8 +71,10 @@ public sealed class ClientRegistrationTests
         var client = host.Services.GetRequiredService<IRaftClient<Arr<string>, string, int>>();
 
         var failure = await Assert.ThrowsAsync<RaftRequestException>(() => client.ProposeAsync("early"));
+        var ofStream = await Assert.ThrowsAsync<CommandStreamException>(
+            async () => await client.ProposeInOrder(AsyncEnumerable.Repeat("early", 1)).CountAsync());
 
-        Assert.Contains("start the host", failure.Message, StringComparison.Ordinal);
+        Assert.All<RaftException>([failure, ofStream], one => Assert.Contains("start the host", one.Message, StringComparison.Ordinal));
     }
 
     [Theory]

@@ -15,7 +15,27 @@ public sealed class ResolvedRaftOptionsTests
 
     [Fact]
     public void Application_can_derive_the_node_id_of_any_host_name() =>
-        Assert.Equal((3ul, null), (RaftOptions.GetIdFromHostName("kv-2.kv.default"), RaftOptions.GetIdFromHostName("laptop")));
+        Assert.Equal(
+            (Some(new NodeId(3)), Option<NodeId>.None),
+            (RaftOptions.GetIdFromHostName("kv-2.kv.default"), RaftOptions.GetIdFromHostName("laptop")));
+
+    [Fact]
+    public void Options_that_must_not_be_null_are_named()
+    {
+        var options = new RaftOptions
+        {
+            Listen = null!,
+            Peers = null!,
+            Storage = null!,
+            Transport = null!,
+            Health = null!,
+            Journal = new() { Directory = null! },
+        };
+
+        var names = ResolvedRaftOptions.Resolve(options, "").FailToSeq().Map(problem => problem.Split(" is null: ")[0]);
+
+        Assert.Equal("Listen Peers Storage Transport Health Journal:Directory", string.Join(' ', names));
+    }
 
     [Fact]
     public void Peers_have_IP_addresses_or_DNS_names_and_are_the_first_members()

@@ -29,7 +29,7 @@ public sealed class RaftCommandsTests
         await cluster.StartAsync(3);
         await cluster[3].WaitForLine("RAFT REMOVE <id>.*RAFT ADD <id>");
 
-        await Expect(1, "RAFT REMOVE 9", "^-ERR S9 is not a member");
+        await Expect(1, "RAFT REMOVE 9", "^-ERR Rejected: S9 is not a member");
         await Expect(1, "RAFT REMOVE 3", @"^\+OK");
         await Expect(1, "RAFT MEMBERS", @"^\*2\r");
         await Expect(1, "RAFT ADD S3", @"^\+OK");

@@ -9,7 +9,7 @@ internal sealed record RacingSocket(SocketId Id, ConnectStep Step, MonotonicTime
 /// <summary>One attempt to connect to a host, past every step that is slow or dead: Happy Eyeballs, RFC 8305.</summary>
 /// <remarks>
 /// The IPv6 and the IPv4 addresses are looked up separately, and tried in turns. The next address starts when the previous one has failed,
-/// or has stayed in one step for <see cref="DialSettings.AttemptDelay"/>. The earlier ones continue, because the host may only be far
+/// or has stayed in one step for <see cref="DialOptions.AttemptDelay"/>. The earlier ones continue, because the host may only be far
 /// away. Unlike in the RFC, an address wins only after the whole handshake: a relay may accept connections for a host that is gone.
 /// </remarks>
 internal sealed record AddressRace
@@ -17,7 +17,7 @@ internal sealed record AddressRace
     /// <summary>The longest wait for the lookup of the preferred family, after the other one has answered (§3).</summary>
     private static readonly TimeSpan ResolutionDelay = TimeSpan.FromMilliseconds(50);
 
-    private readonly DialSettings settings;
+    private readonly DialOptions settings;
     private readonly Option<HostAddress> lastWorking;
     private readonly MonotonicTime lookupDeadline;
 
@@ -26,7 +26,7 @@ internal sealed record AddressRace
     /// <param name="lastWorking">The IP address of the latest connection. It is tried first, if the name still has it.</param>
     /// <param name="settings">The times.</param>
     /// <param name="now">The start.</param>
-    public AddressRace(long id, HostAddress address, Option<HostAddress> lastWorking, DialSettings settings, MonotonicTime now)
+    public AddressRace(long id, HostAddress address, Option<HostAddress> lastWorking, DialOptions settings, MonotonicTime now)
     {
         (Id, Address, this.lastWorking, this.settings) = (id, address, lastWorking, settings);
         lookupDeadline = now + settings.Timeout;

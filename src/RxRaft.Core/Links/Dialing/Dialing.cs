@@ -13,7 +13,7 @@ internal sealed record Dialing(AddressRotation Addresses, RedialPace Pace) : IRe
         MonotonicTime.Min(MayStartRace ? NextAttempt : MonotonicTime.Never, Races.GetEarliest(race => race.Deadline)),
         SilenceDeadline);
 
-    private DialSettings Settings => Pace.Settings;
+    private DialOptions Options => Pace.Options;
 
     private bool IsWanted { get; init; }
 
@@ -66,7 +66,7 @@ internal sealed record Dialing(AddressRotation Addresses, RedialPace Pace) : IRe
     };
 
     /// <remarks>Only tentative handshakes may overlap. The first one with an IP address is not, which saves it a round trip.</remarks>
-    private bool MayOverlap(AddressRace race) => Settings.ProbeInterval.IsSome && (Pace.HasConnected || !race.IsHandshaking);
+    private bool MayOverlap(AddressRace race) => Options.ProbeInterval.IsSome && (Pace.HasConnected || !race.IsHandshaking);
 
     /// <remarks>The host may never have listened at the other addresses of its name.</remarks>
     private bool HasListenedAt(AddressRace race, HostAddress target) =>
@@ -84,7 +84,7 @@ internal sealed record Dialing(AddressRotation Addresses, RedialPace Pace) : IRe
     {
         if (!MayStartRace || now < NextAttempt) return this;
 
-        var race = new AddressRace(StartedRaces, Addresses.Next, LastWorking, Settings, now);
+        var race = new AddressRace(StartedRaces, Addresses.Next, LastWorking, Options, now);
         Next started = this with
         {
             Races = Races.Add(race),
@@ -101,7 +101,7 @@ internal sealed record Dialing(AddressRotation Addresses, RedialPace Pace) : IRe
         : new Next(this with { Lookups = Lookups.Start(name) }, new DialEffect.Resolve(name));
 
     private Dialing OnAnswer(LookupAnswer answer, MonotonicTime now) =>
-        PassToRaces(answer, now) with { Lookups = Lookups.Add(answer, Settings.Backoff.Max, now) };
+        PassToRaces(answer, now) with { Lookups = Lookups.Add(answer, Options.Backoff.Max, now) };
 
     private Dialing PassToRaces(LookupAnswer answer, MonotonicTime now) =>
         this with { Races = Races.Map(race => race.OnAnswer(answer, now)).Strict() };

@@ -1,7 +1,7 @@
 namespace RxRaft.Links;
 
 /// <summary>The rules of reconnecting, for peers and clients: when the next attempt may start.</summary>
-internal sealed record RedialPace(DialSettings Settings, Randomness Random)
+internal sealed record RedialPace(DialOptions Options, Randomness Random)
 {
     private const int MaxImmediateRetries = 2;
 
@@ -32,10 +32,10 @@ internal sealed record RedialPace(DialSettings Settings, Randomness Random)
         if (runningHandshakes == 0 || LastHandshakeStart.Case is not MonotonicTime start) return NextAttempt;
 
         var factor = Math.Pow(4, Math.Min(runningHandshakes, MaxCountedHandshakes) - 1);
-        return MonotonicTime.Max(NextAttempt, start + factor * Settings.HandshakeSpacing);
+        return MonotonicTime.Max(NextAttempt, start + factor * Options.HandshakeSpacing);
     }
 
-    public RedialPace OnAttemptStarted(MonotonicTime now) => this with { NextAttempt = now + Settings.ProbeInterval.IfNone(TimeSpan.Zero) };
+    public RedialPace OnAttemptStarted(MonotonicTime now) => this with { NextAttempt = now + Options.ProbeInterval.IfNone(TimeSpan.Zero) };
 
     /// <remarks>
     /// Unlike a lost request to connect, a handshake costs the other side processor time. If it is slower than these attempts, it would
@@ -44,12 +44,12 @@ internal sealed record RedialPace(DialSettings Settings, Randomness Random)
     public RedialPace OnHandshakeStarted(MonotonicTime now)
     {
         var started = this with { LastHandshakeStart = now };
-        return Handshakes < Settings.MaxQuickHandshakes ? started with { Handshakes = Handshakes + 1 } : started.BackOff(now);
+        return Handshakes < Options.MaxQuickHandshakes ? started with { Handshakes = Handshakes + 1 } : started.BackOff(now);
     }
 
     /// <remarks>Clients are too many for quick attempts.</remarks>
     public RedialPace OnFailure(ConnectError error, MonotonicTime now) =>
-        Settings.ProbeInterval.IsNone ? BackOff(now) : OnPeerFailure(error, now);
+        Options.ProbeInterval.IsNone ? BackOff(now) : OnPeerFailure(error, now);
 
     public RedialPace OnConnected() => this with { HasConnected = true };
 
@@ -61,8 +61,8 @@ internal sealed record RedialPace(DialSettings Settings, Randomness Random)
     {
         var ended = this with
         {
-            Failures = lifetime > 2 * Settings.Backoff.Max ? 0 : Failures,
-            NextImmediateRedial = now + Settings.Backoff.Max,
+            Failures = lifetime > 2 * Options.Backoff.Max ? 0 : Failures,
+            NextImmediateRedial = now + Options.Backoff.Max,
         };
         return now < NextImmediateRedial
             ? ended.BackOff(now) with { ImmediateRetriesLeft = 0 }
@@ -88,7 +88,7 @@ internal sealed record RedialPace(DialSettings Settings, Randomness Random)
 
     private RedialPace BackOff(MonotonicTime now)
     {
-        var (delay, random) = Settings.Backoff.Draw(Failures + 1, Random);
+        var (delay, random) = Options.Backoff.Draw(Failures + 1, Random);
         return this with { Failures = Failures + 1, NextAttempt = now + delay, Random = random };
     }
 }

@@ -2,7 +2,7 @@ namespace RxRaft.Links;
 
 /// <summary>What the handshake with a peer has shown.</summary>
 /// <param name="RoundTrip">The time from the Hello to the Welcome.</param>
-/// <param name="PongInterval">The peer's <see cref="LinkSettings.PongInterval"/>.</param>
+/// <param name="PongInterval">The peer's <see cref="LinkOptions.PongInterval"/>.</param>
 /// <param name="PreviousSilence">For how long the peer had received nothing on the previous connection.</param>
 /// <param name="AnnouncedAddress">Where the peer says that it is; empty if it does not know.</param>
 internal sealed record PeerWelcome(TimeSpan RoundTrip, TimeSpan PongInterval, TimeSpan PreviousSilence, string AnnouncedAddress);

@@ -32,7 +32,7 @@ internal abstract record LinkPhase
 /// An overdue connection stays in use until a new one has completed its handshake. That distinguishes a broken connection from a slow
 /// network or a paused peer, where the old connection answers first and no message is lost.
 /// </remarks>
-internal sealed record PeerLink(NodeId Peer, LinkSettings Settings) : IReducer<PeerLink, LinkInput, LinkEffect>
+internal sealed record PeerLink(NodeId Peer, LinkOptions Options) : IReducer<PeerLink, LinkInput, LinkEffect>
 {
     public LinkPhase Phase { get; private init; } = new Down();
 
@@ -87,12 +87,12 @@ internal sealed record PeerLink(NodeId Peer, LinkSettings Settings) : IReducer<P
     /// <summary>Says why a connection must end even without a replacement.</summary>
     private Option<string> FindFatalProblem(PeerConnection current, MonotonicTime now)
     {
-        if (current.Liveness.Silence >= Settings.UnresponsivePeerTimeout && current.Unanswered >= current.AnswerTime)
+        if (current.Liveness.Silence >= Options.UnresponsivePeerTimeout && current.Unanswered >= current.AnswerTime)
             return $"{DescribeSilence(current.Liveness.Silence)}: the node or the network is down";
-        if (current.Liveness.WriteStall >= Settings.FrameTimeout) return $"A write made no progress for {Settings.FrameTimeout}";
+        if (current.Liveness.WriteStall >= Options.FrameTimeout) return $"A write made no progress for {Options.FrameTimeout}";
 
         // Not at once, because a new handshake may show a renewed certificate.
-        return current.Trust is Trust.Lost(var problem) && now - current.TrustChangedAt > Settings.HandshakeTimeout ? problem : None;
+        return current.Trust is Trust.Lost(var problem) && now - current.TrustChangedAt > Options.HandshakeTimeout ? problem : None;
     }
 
     /// <summary>Starts or stops the search for a replacement.</summary>
@@ -112,7 +112,7 @@ internal sealed record PeerLink(NodeId Peer, LinkSettings Settings) : IReducer<P
             _ => Become(new Connected(current)),
         };
 
-        Next Search() => Become(new Replacing(current, now + Settings.HandshakeTimeout, current.Unanswered));
+        Next Search() => Become(new Replacing(current, now + Options.HandshakeTimeout, current.Unanswered));
     }
 
     /// <summary>Chooses between the current connection and a new one.</summary>
@@ -120,12 +120,12 @@ internal sealed record PeerLink(NodeId Peer, LinkSettings Settings) : IReducer<P
     {
         var current = link.Current;
         if (current.NeedsNewHandshake)
-            return Become(new Draining(next, now + Settings.KeepAliveInterval + current.Welcome.RoundTrip)).With(new Drain());
+            return Become(new Draining(next, now + Options.KeepAliveInterval + current.Welcome.RoundTrip)).With(new Drain());
 
         var isBroken = current.IsOverdue || next.PreviousSilence >= current.OverdueTime;
         if (!isBroken) return Become(new Connected(current)).With(new DiscardNew());
 
-        var wasShortLived = now - current.OpenedAt < Settings.UnresponsivePeerTimeout;
+        var wasShortLived = now - current.OpenedAt < Options.UnresponsivePeerTimeout;
         return new Next(this, new Close($"{DescribeSilence(link.Silence)}, but answers on a new connection, which replaces this one"))
             .Then(closed => closed.Open(next, wasShortLived ? current.RecentReplacements + 1 : 0, now));
     }
@@ -138,7 +138,7 @@ internal sealed record PeerLink(NodeId Peer, LinkSettings Settings) : IReducer<P
     /// <remarks>Not at once: the peer may have moved there, and its messages then change what is expected.</remarks>
     private bool ReachesOldProcess(PeerConnection current, Seq<string> expected, MonotonicTime now) =>
         current.Welcome.AnnouncedAddress is not "" and var announced && !expected.Exists(announced.Equals)
-        && now - current.OpenedAt >= Settings.HandshakeTimeout;
+        && now - current.OpenedAt >= Options.HandshakeTimeout;
 
     private Next LeaveOldProcess(PeerConnection current, ExpectedAt expected, MonotonicTime now)
     {
@@ -148,7 +148,7 @@ internal sealed record PeerLink(NodeId Peer, LinkSettings Settings) : IReducer<P
 
     private Next Open(PeerWelcome welcome, int recentReplacements, MonotonicTime now)
     {
-        var current = new PeerConnection(welcome, now, Liveness.Start(Settings.PongInterval, now), recentReplacements);
+        var current = new PeerConnection(welcome, now, Liveness.Start(Options.PongInterval, now), recentReplacements);
         return new(this with { Phase = new Connected(current), Loss = Loss.OnOutboundOpened() }, new UseNew());
     }
 

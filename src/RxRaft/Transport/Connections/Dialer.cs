@@ -15,7 +15,7 @@ internal sealed class Dialer<T> : IDisposable where T : class, IDisposable
     private readonly Dictionary<SocketId, DialedSocket<T>> sockets = [];
 
     /// <summary>Creates a dialer, on any thread. It waits for <see cref="DialInput.Start"/>.</summary>
-    public Dialer(INetwork network, IEventLoop loop, DialSettings settings, Seq<HostAddress> addresses)
+    public Dialer(INetwork network, IEventLoop loop, DialOptions settings, Seq<HostAddress> addresses)
     {
         (this.network, this.loop) = (network, loop);
         var pace = new RedialPace(settings with { SupportsIPv6 = network.SupportsIPv6 }, network.CreateRandomness());

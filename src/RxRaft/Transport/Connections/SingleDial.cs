@@ -12,7 +12,7 @@ internal static class SingleDial
     /// <summary>Returns the first connection whose handshake succeeds. Its loop has ended by then. For any thread.</summary>
     /// <param name="network">The sockets to use.</param>
     /// <param name="address">An IP address or a name, with the port.</param>
-    /// <param name="timeout">See <see cref="DialSettings.Timeout"/>.</param>
+    /// <param name="timeout">See <see cref="DialOptions.Timeout"/>.</param>
     /// <param name="shakeHands">Begins the handshake on a connected socket.</param>
     /// <param name="cancellationToken">Ends all steps.</param>
     /// <exception cref="ConnectFailedException">No address has led to a connection.</exception>

@@ -23,7 +23,7 @@ internal sealed class InboundPeer : IDisposable
         StartReaderLoop();
         connection.IsReadToEnd = true;
 
-        link = new(context.Loop, InboundLink.Start(context.LinkSettings, context.Loop.Time), CreateTick, Execute);
+        link = new(context.Loop, InboundLink.Start(context.LinkOptions, context.Loop.Time), CreateTick, Execute);
         resources = [link, connection, readerLoop, connection.CloseWhenUntrusted()];
     }
 

@@ -29,7 +29,7 @@ internal sealed class InboundPeers(TransportContext context, PeerTable peers, Op
     public Proto.Welcome CreateWelcome(Proto.Hello hello) => new()
     {
         Version = Handshake.Version,
-        PongIntervalMs = (uint)context.LinkSettings.PongInterval.TotalMilliseconds,
+        PongIntervalMs = (uint)context.LinkOptions.PongInterval.TotalMilliseconds,
         PreviousSilenceMs = hello.IsTentative ? AnswerOnCurrentConnection(new(hello.From)) : 0,
         Address = peers.Book.Own ?? "",
     };

@@ -19,8 +19,8 @@ internal sealed class RemotePeer : IDisposable
     {
         (this.context, Id, drops) = (context, id, new(id));
         Queue = new(context.Options, context.Monitor);
-        link = new(context.Loop, new(id, context.LinkSettings), () => new LinkInput.Tick(Traffic), Execute);
-        dialer = new(context.Network, context.Loop, context.DialSettings, addresses)
+        link = new(context.Loop, new(id, context.LinkOptions), () => new LinkInput.Tick(Traffic), Execute);
+        dialer = new(context.Network, context.Loop, context.DialOptions, addresses)
         {
             ShakeHands = ShakeHands,
             OnConnected = OnWelcomed,

@@ -117,7 +117,7 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
         .ToValueDictionary();
 
     /// <summary>The address that this node announces, or null: see <see cref="TcpTransportOptions.Peers"/>.</summary>
-    public string? Address => peers.Book.Own;
+    public Option<string> Address => Optional(peers.Book.Own);
 
     /// <inheritdoc cref="OperatorChannel"/>
     internal OperatorChannel Operators { get; }

@@ -9,10 +9,10 @@ internal sealed record TransportContext(TcpTransportOptions Options, IEventLoop 
 {
     public INetwork Network => Options.Network;
 
-    public LinkSettings LinkSettings =>
+    public LinkOptions LinkOptions =>
         new(Options.KeepAliveInterval, Options.HandshakeTimeout, Options.FrameTimeout, Options.UnresponsivePeerTimeout);
 
-    public DialSettings DialSettings => new(Options.HandshakeTimeout, new(Options.MinReconnectDelay, Options.MaxReconnectDelay))
+    public DialOptions DialOptions => new(Options.HandshakeTimeout, new(Options.MinReconnectDelay, Options.MaxReconnectDelay))
     {
         ProbeInterval = Options.KeepAliveInterval,
         MaxQuickHandshakes = (long)(Options.UnresponsivePeerTimeout / Options.KeepAliveInterval),

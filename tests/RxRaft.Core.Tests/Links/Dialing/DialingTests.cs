@@ -11,7 +11,7 @@ public sealed class DialingTests
     private static readonly HostAddress Name = new("peer", 1, IpFamily.Any, IsName: true);
     private static readonly HostAddress V4 = new("10.0.0.1", 1, IpFamily.V4, false), V6 = new("fd00::1", 1, IpFamily.V6, false);
     private static readonly SocketId FirstV4 = new(0, V4), FirstV6 = new(0, V6);
-    private static readonly DialSettings Client = new(Ms(2_000), new(Ms(50), Ms(1_000))), Peer = Client with { ProbeInterval = Ms(50) };
+    private static readonly DialOptions Client = new(Ms(2_000), new(Ms(50), Ms(1_000))), Peer = Client with { ProbeInterval = Ms(50) };
 
     [Fact]
     public void Attempts_of_a_peer_overlap_and_use_its_addresses_in_turns()
@@ -152,7 +152,7 @@ public sealed class DialingTests
 
     private static Failed Refuse(SocketId socket) => new(socket, new(ConnectStep.Tcp, socket.Target, ConnectError.Refused, "refused"));
 
-    private static ReducerRun<Dialing, DialInput, DialEffect> Dial(DialSettings settings, params HostAddress[] addresses)
+    private static ReducerRun<Dialing, DialInput, DialEffect> Dial(DialOptions settings, params HostAddress[] addresses)
     {
         var run = new ReducerRun<Dialing, DialInput, DialEffect>(new(new(toSeq(addresses)), new(settings, new(1))), new Tick());
         run.Given(new Start());

@@ -7,7 +7,7 @@ public sealed class RedialPaceTests
 {
     private static readonly MonotonicTime Now = Time(0);
     private static readonly RedialPace Client = new(new(Ms(2_000), new(Ms(100), Ms(1_000))), new(1));
-    private static readonly RedialPace Peer = Client with { Settings = Client.Settings with { ProbeInterval = Ms(10) } };
+    private static readonly RedialPace Peer = Client with { Options = Client.Options with { ProbeInterval = Ms(10) } };
 
     [Fact]
     public void Peer_keeps_probing_while_the_network_fails()

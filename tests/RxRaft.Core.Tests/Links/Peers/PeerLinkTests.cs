@@ -6,7 +6,7 @@ namespace RxRaft.Tests;
 
 public sealed class PeerLinkTests
 {
-    internal static readonly LinkSettings Settings =
+    internal static readonly LinkOptions Settings =
         new(KeepAliveInterval: Ms(50), HandshakeTimeout: Ms(2_000), FrameTimeout: Ms(3_000), UnresponsivePeerTimeout: Ms(10_000));
 
     private static readonly PeerWelcome Welcome = new(RoundTrip: Ms(0), PongInterval: Ms(200), PreviousSilence: Ms(0), "here:1");

@@ -50,6 +50,20 @@ public sealed class ClientCallTests
     });
 
     [Fact]
+    public void Rejected_retry_of_ForgetStream_has_an_unknown_outcome() => Script.Play(world =>
+    {
+        var (client, nodes) = ScriptedNode.StartGroup(world);
+        var forgetting = client.Remote.ForgetStreamAsync("import");
+        world.Run(50);
+
+        nodes[1].Answer = _ => ScriptedNode.CreateRefusal(RejectionCause.InvalidRequest);
+        nodes[1].Announce(2, 2);
+        world.Await(() => forgetting.IsCompleted, 5_000, "The request is repeated at the new leader");
+
+        world.Check(forgetting.GetError() is RaftRequestException { Failure: RequestFailure.Unknown }, "The first attempt may be applied");
+    });
+
+    [Fact]
     public void Request_without_a_connection_ends_at_its_deadline_or_cancellation() => Script.Play(world =>
     {
         var timeout = world.Draw(1_500, 2_500);

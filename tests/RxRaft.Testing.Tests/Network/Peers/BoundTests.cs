@@ -34,7 +34,8 @@ public sealed class BoundTests
         world.Check(!wrong.Any(address => Starts(WithPeer(2, address))) && !Starts(WithPeer(0, local[0])), "Wrong peers are refused");
 
         var transport = TcpTransport.Start(WithPeer(1, node.Listen));
-        world.Check(transport is { Address: null, LocalEndPoint.Port: > 0, MaxMessageBytes: 4 << 20 }, "A transport describes itself");
+        world.Check(transport is { Address.IsNone: true, LocalEndPoint.Port: > 0, MaxMessageBytes: 4 << 20 },
+            "A transport describes itself");
         world.Check(wrong.All(each => Outcomes.Throws<ArgumentException>(() => transport.AddPeer(new(2), each))), "Peers are checked");
         world.Check(Outcomes.Throws<ArgumentException>(() => transport.AddPeer(new(1), local[0])), "A node is not its own peer");
         world.Check(Outcomes.Throws<FormatException>(() => transport.NormalizeAddress("a:1")), "Other hosts need TLS");

@@ -165,7 +165,7 @@ public sealed class PeerTableTests
         node.Transport.AddPeer(S2, copy.Transport.LocalEndPoint);
         network.RunUntilConnected(node, S2);
 
-        node.Transport.SetMembers(RouteToS2(moved.Transport.Address!), []);
+        node.Transport.SetMembers(RouteToS2((string)moved.Transport.Address), []);
 
         // At the first check after the handshake timeout.
         Assert.Equal(2_500, network.RunUntil(() => node.Transport.PeerAddresses[S2] == moved.Transport.Address));

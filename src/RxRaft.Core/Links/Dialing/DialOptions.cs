@@ -3,7 +3,7 @@ namespace RxRaft.Links;
 /// <summary>The times of <see cref="Dialing"/>.</summary>
 /// <param name="Timeout">The limit for each lookup, and for all steps with one IP address.</param>
 /// <param name="Backoff">The delays after failures. The answer to a lookup is used again for the longest of them.</param>
-internal sealed record DialSettings(TimeSpan Timeout, Backoff Backoff)
+internal sealed record DialOptions(TimeSpan Timeout, Backoff Backoff)
 {
     /// <summary>The time between two attempts while the network fails. They overlap if they get no answer.</summary>
     /// <remarks>
