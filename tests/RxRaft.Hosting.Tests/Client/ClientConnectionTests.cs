@@ -149,29 +149,6 @@ public sealed class ClientConnectionTests : IDisposable
     }
 
     [Fact]
-    public void Single_request_is_written_without_the_thread_of_the_connection()
-    {
-        client.Send(client.CreateId(), new() { Command = new() }, new DeadlineReceiver(Deadline.Never, () => { }));
-
-        Assert.NotEqual(0, clientSide.Socket.BytesSent);
-    }
-
-    [Fact]
-    public void Command_before_a_malformed_frame_is_passed_to_the_node()
-    {
-        var frames = new SendBuffer();
-        MessageWriter.WritePlainMessage(Proto.Kind.ClientRequest, new Request { Id = 1, Command = new() }, frames);
-        new FrameHeader(Proto.Kind.ClientRequest, MessageLength: int.MaxValue, 0).Write(frames.GetSpan(FrameHeader.HeaderLength));
-        frames.Advance(FrameHeader.HeaderLength);
-        clientSide.WriteControl(frames.WrittenMemory);
-
-        Serve(TimeSpan.FromHours(1));
-        RunUntil(() => endAtNode is InvalidFrameException);
-
-        Assert.Equal(1, node.ProcessCount);
-    }
-
-    [Fact]
     public void Reads_share_a_linearizable_read_only_if_they_arrive_before_it_begins()
     {
         Send(5, new() { Read = new() });

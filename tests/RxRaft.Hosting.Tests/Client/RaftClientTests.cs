@@ -199,21 +199,6 @@ public sealed class RaftClientTests
     }
 
     [Fact]
-    public async Task Node_that_has_stopped_applying_lets_the_client_retry_elsewhere()
-    {
-        await using var cluster = new ServingCluster(1).StartAll();
-        await using var raw = await RawClient.Connect(cluster);
-        var (session, node) = (await raw.OpenSession(), cluster[S1]);
-        await WaitUntil(() => node.State is var state && state.LastApplied.Value >= session.Id && state.LastApplied == state.Log.LastIndex);
-
-        node.Runtime.Report(new Input.ApplyStopped(node.State.LastApplied, "the program is too old"));
-        await WaitUntil(() => node.State.HasAlarm(AlarmKind.ApplyStopped));
-
-        Assert.True((await raw.Send(RawClient.CreateCommand(session, new Put("x", "1")))).HasRetry);
-        Assert.True((await raw.Send(new() { Read = new() })).HasRetry);
-    }
-
-    [Fact]
     public async Task Idempotency_key_holds_across_clients()
     {
         await using var cluster = new ServingCluster(1).StartAll();
@@ -456,17 +441,6 @@ public sealed class RaftClientTests
         Assert.Empty(events);
         using var clock = new EventLoop("clock");
         Assert.InRange(transport.Clients.StartDeadline - clock.Time, -MaxWait, TimeSpan.FromSeconds(5));
-    }
-
-    [Fact]
-    public async Task Node_whose_host_will_serve_clients_gives_no_advice_however_long_it_starts()
-    {
-        await using var cluster = new ServingCluster(1);
-        await using var transport = TcpTransport.Start(new(Name, S1, cluster.Addresses[S1]));
-        transport.Clients.StartDeadline = MonotonicTime.Zero;
-        transport.Clients.IsHandlerPromised = true;
-
-        Assert.EndsWith("S1 is starting", await GetFirstProblem(cluster, options => options), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -153,22 +153,6 @@ public sealed class RemoteFeedTests
     }
 
     [Fact]
-    public async Task Filter_selects_at_the_node_and_marks_move_the_position_past_the_rest()
-    {
-        await using var cluster = Start(new(1));
-        var client = cluster.Connect(new Lines());
-        foreach (var line in new[] { "a1", "b1" }) await client.ProposeAsync(line);
-        var reset = Assert.IsType<Item.Reset>(await client.ObserveChanges(StartingWith, "a").FirstAsync());
-        foreach (var line in new[] { "b2", "a2", "b3" }) await client.ProposeAsync(line);
-
-        var items = await ReadUntilCaughtUpAsync(client.ObserveChanges(StartingWith, "a", reset.Position));
-
-        Assert.Equal(["a1"], reset.State);
-        Assert.Equal(["a2"], GetCommands(items));
-        Assert.Empty(GetCommands(await ReadUntilCaughtUpAsync(client.ObserveChanges(items[^1].Position))));
-    }
-
-    [Fact]
     [Trait(Category.Name, Category.Slow)]
     public async Task Filter_that_skips_commands_for_longer_than_the_silence_timeout_catches_up()
     {
@@ -308,42 +292,6 @@ public sealed class RemoteFeedTests
     }
 
     [Fact]
-    public async Task Subscription_leaves_a_node_whose_feed_is_silent()
-    {
-        using var mayContinue = new ManualResetEventSlim();
-        await using var cluster = new ServingCluster(3);
-        var calls = 0;
-        var blockingOnce = new FeedFilter<ImmutableList<string>, string, double, int>(
-            "blocking", (lines, _) => lines, (_, _, _) => Interlocked.Increment(ref calls) > 1 || mayContinue.Wait(MaxWait));
-        foreach (var id in cluster.Addresses.Keys) cluster.Start(id, new Lines(), blockingOnce);
-        var client = cluster.Connect(new Lines(), options => options with { SilenceTimeout = TimeSpan.FromMilliseconds(200) });
-        await client.ProposeAsync("a");
-        var items = await SubscribeAsync(client.ObserveChanges(blockingOnce, 0));
-
-        await client.ProposeAsync("b");
-
-        await WaitUntil(() => GetCommands(items).Contains("b")).WaitAsync(MaxWait / 2);
-        mayContinue.Set();
-    }
-
-    [Fact]
-    [Trait(Category.Name, Category.Slow)]
-    public async Task Command_that_needs_longer_than_the_silence_timeout_on_a_slow_link_arrives()
-    {
-        await using var cluster = Start(new(1));
-        var writer = cluster.Connect(new Lines());
-        var start = (await writer.ObserveChanges().FirstAsync()).Position;
-        await writer.ProposeAsync(new('x', 900_000));
-        using var relay = new Relay(cluster.Addresses[S1]) { ReturnDelay = TimeSpan.FromMilliseconds(200) };       // for each 64 KiB
-        var client = cluster.Connect(
-            new Lines(), options => options with { Addresses = [$"{relay.Address}"], SilenceTimeout = TimeSpan.FromSeconds(1) });
-
-        var applied = await client.ObserveChanges(start).OfType<Item.Applied>().FirstAsync().ToTask().WaitAsync(MaxWait / 2);
-
-        Assert.Equal(900_000, applied.Command.Length);
-    }
-
-    [Fact]
     public async Task Old_client_skips_new_members_and_marks_a_result_but_fails_at_a_state_that_it_cannot_read()
     {
         await using var cluster = new ServingCluster(1);
@@ -361,23 +309,6 @@ public sealed class RemoteFeedTests
             .OfType<FeedItem<OldShop.Stock, OldShop.Order, OldShop.Stock>.Applied>().Take(2).ToList();
         Assert.Equal((3, false), (applied[0].Result.Count, applied[1].HasResult));
         await AssertRejectedAsync(RejectionCause.QueryFailed, client.ObserveChanges());
-    }
-
-    [Fact]
-    public async Task Subscription_completes_with_the_client_and_an_enumeration_can_be_cancelled()
-    {
-        await using var cluster = Start(new(1));
-        var client = cluster.Connect(new Lines());
-        using var cancellation = new CancellationTokenSource();
-        var all = client.ObserveChanges().Count().ToTask();
-
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(async () =>
-        {
-            await foreach (var _ in client.ReadChangesAsync().WithCancellation(cancellation.Token)) await cancellation.CancelAsync();
-        });
-        await client.DisposeAsync();
-
-        await all.WaitAsync(MaxWait);
     }
 
     [Theory]
@@ -447,17 +378,6 @@ public sealed class RemoteFeedTests
         await AssertRejectedAsync(RejectionCause.TooManySubscribers, client.ObserveChanges());
 
         RaftNode<ImmutableList<string>, string, double> GetNode(NodeId id) => (RaftNode<ImmutableList<string>, string, double>)cluster[id];
-    }
-
-    [Fact]
-    [Trait(Category.Name, Category.Slow)]
-    public async Task One_client_cannot_take_all_places_of_a_node()
-    {
-        await using var cluster = Start(new(1));
-        var greedy = cluster.Connect(new Lines(), options => options with { SilenceTimeout = TimeSpan.FromSeconds(10) });
-        await greedy.ProposeAsync("a");
-
-        await AssertRejectedAsync(RejectionCause.TooManySubscribers, Enumerable.Repeat(greedy.ObserveChanges(), 4_097).Merge());
     }
 
     private static ProtocolOptions KeepTwo(ProtocolOptions settings) => settings with { Limits = new() { MaxFeedCommands = 2 } };

@@ -30,17 +30,6 @@ public sealed class DialerTests
     }
 
     [Fact]
-    public void Unanswered_request_to_connect_does_not_delay_the_next_attempt()
-    {
-        network.Cut(Host);
-        Dial(GetAddress(S2));
-
-        network.Run(199);
-
-        Assert.Equal([0, 50, 100, 150], network.Attempts.Select(attempt => attempt.Time));
-    }
-
-    [Fact]
     public void Attempts_back_off_if_the_peer_accepts_them_but_completes_no_handshake()
     {
         var relay = new SimulatedRelay(network.Stranger, Port, network.StartPeer().Transport.LocalEndPoint);

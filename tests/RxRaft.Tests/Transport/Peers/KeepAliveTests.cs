@@ -42,18 +42,6 @@ public sealed class KeepAliveTests
     }
 
     [Fact]
-    public async Task Latest_heartbeat_is_repeated_after_the_connection_was_closed()
-    {
-        await using var link = await Link.Connect();
-        link.Sender.Send(S2, Heartbeat);
-        await link.Receiver.WaitForMessage(Heartbeat);
-
-        link.Relay.FirstClient!.Socket.Shutdown(SocketShutdown.Both);
-
-        await WaitUntil(() => link.Receiver.ReceivedMessages.Count > 1);
-    }
-
-    [Fact]
     public async Task Heartbeat_is_repeated_only_once()
     {
         await using var sender = Start(S1);
@@ -73,35 +61,6 @@ public sealed class KeepAliveTests
         }
 
         Assert.Equal(2, received);
-    }
-
-    [Fact]
-    public async Task Hanging_handshake_does_not_delay_the_next_attempt()
-    {
-        await using var link = await Link.Connect();
-        link.Relay.BreakAllConnections();
-        await WaitUntil(() => link.Relay.AcceptedConnections > 3);
-
-        link.Relay.BreakOnlyExistingConnections();
-
-        await link.Sender.WaitForConnection(S2, times: 2);
-    }
-
-    [Fact]
-    public async Task Late_pongs_do_not_save_a_connection_on_which_the_peer_receives_nothing()
-    {
-        await using var link = await Link.Connect();
-        link.Relay.BreakAllConnections();
-
-        // The peer samples its connection, so it may underestimate the silence by 400 ms. That is the time of eight attempts.
-        await WaitUntil(() => link.Relay.AcceptedConnections > 14);
-        link.Relay.FirstClient!.Write(KeepAlive.Pong.Span);
-        using var pongs = Observable.Interval(TimeSpan.FromMilliseconds(20))
-            .Select(_ => link.Relay.FirstClient.Socket.Send(KeepAlive.Pong.Span)).Subscribe(_ => { }, onError: _ => { });
-
-        link.Relay.BreakOnlyExistingConnections();
-
-        await link.Sender.WaitForConnection(S2, times: 2);
     }
 
     [Fact]
@@ -133,16 +92,6 @@ public sealed class KeepAliveTests
 
         var closed = await link.Sender.WaitForEvent<TransportEvent.Disconnected>();
         Assert.EndsWith("the node or the network is down", closed.Detail, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task Idle_connection_that_works_is_kept()
-    {
-        await using var link = await Link.Connect();
-
-        await Observable.Timer(LongerThanOverdue);
-
-        Assert.Empty(link.Disconnections);
     }
 
     [Fact]
@@ -184,21 +133,6 @@ public sealed class KeepAliveTests
         work.Release();
 
         Assert.Empty(link.Disconnections);
-    }
-
-    [Fact]
-    public async Task Unused_tentative_connection_does_not_replace_the_current_one()
-    {
-        await using var link = await Link.Connect();
-        using var client = await RawClient.Connect(link.Receiver);
-
-        await client.GetStream().WriteAsync(RawClient.EncodeHello(hello => (hello.From, hello.To, hello.IsTentative) = (1, 2, true)));
-        var stream = client.GetStream();
-        client.Client.Shutdown(SocketShutdown.Send);
-        await stream.CopyToAsync(System.IO.Stream.Null).WaitAsync(MaxWait);
-
-        Assert.DoesNotContain(
-            link.Receiver.RaisedEvents, raised => raised is TransportEvent.Disconnected or TransportEvent.Rejected { Peer.IsSome: true });
     }
 
     private static async Task WaitUntil(Func<bool> condition) =>

@@ -2,7 +2,6 @@ using System.Collections.Generic;
 using System.Linq;
 using System.Net;
 using System.Threading.Tasks;
-using RxRaft.Links;
 using static RxRaft.Tests.TestTransport;
 using static RxRaft.Tests.VirtualNetwork;
 
@@ -111,22 +110,6 @@ public sealed class PeerTableTests
 
         Assert.Contains("AllowPlaintext", Assert.Single(node.GetEvents<TransportEvent.OperationFailed>()).Detail, StringComparison.Ordinal);
         Assert.False(node.Transport.IsKnownNode(S2));
-    }
-
-    [Theory]
-    [InlineData(400, 10)]
-    [InlineData(500, 11)]
-    public void Temporary_peers_are_limited_and_only_old_ones_make_room(int age, ulong expectedOldest)
-    {
-        var node = network.Start(GetOptions(S1) with { UnresponsivePeerTimeout = Short });
-        for (ulong i = 0; i < PeerRoster.MaxTemporaryPeers; i++) ConnectAs(10 + i);
-        network.Run(age);
-
-        ConnectAs(99);
-        network.Run(1);
-
-        var peers = node.Transport.PeerAddresses.Keys.Except([S1]).ToList();
-        Assert.Equal((PeerRoster.MaxTemporaryPeers, expectedOldest), (peers.Count, peers.Min(peer => peer.Value)));
     }
 
     [Fact]

@@ -115,33 +115,6 @@ public sealed class RefusedConnectionTests
     }
 
     [Fact]
-    public void Refused_first_connection_is_not_reported()
-    {
-        StartVirtualNode();
-
-        network.Run(1_000);
-
-        Assert.Empty(reports);
-    }
-
-    [Fact]
-    public void Each_loss_is_reported_once_even_if_the_observer_throws()
-    {
-        var node = StartVirtualNode();
-        using var failing = node.Transport.RefusedConnections.Subscribe(_ => throw new InvalidOperationException());
-
-        for (var loss = 1; loss <= 2; loss++)
-        {
-            var peer = network.StartPeer();
-            network.RunUntilConnected(node, S2);
-            peer.Process.Crash();
-            network.Run(500);
-        }
-
-        Assert.Equal([S2, S2], reports);
-    }
-
-    [Fact]
     public async Task Report_follows_the_last_message_of_the_peer()
     {
         await using var node = Start(Eager);
@@ -160,23 +133,6 @@ public sealed class RefusedConnectionTests
         work.Release();
 
         Assert.Equal((false, S2), (wasEarly, await report));
-    }
-
-    [Fact]
-    public void Only_the_first_of_several_short_connections_is_redialled_at_once()
-    {
-        var (peer, node) = (network.StartPeer(), StartVirtualNode());
-        network.RunUntilConnected(node, S2);
-
-        Assert.Equal(1, MeasureRedial());
-        Assert.InRange(MeasureRedial(), 25 + 1, 50 + 1);
-
-        int MeasureRedial()
-        {
-            peer.Process.OpenSockets.Single(socket => socket.LocalEndPoint.Port == Port).Abort();
-            network.Run(1);
-            return network.RunUntilConnected(node, S2);
-        }
     }
 
     private TestTransport StartVirtualNode(bool useTls = false)

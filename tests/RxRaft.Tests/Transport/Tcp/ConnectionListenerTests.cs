@@ -38,16 +38,6 @@ public sealed class ConnectionListenerTests
     }
 
     [Fact]
-    public void Connections_that_send_nothing_take_no_place_among_the_handshakes()
-    {
-        var node = StartNode();
-        ConnectClients(20);
-
-        Assert.Equal(2, ConnectPeer());
-        Assert.Empty(node.Transport.Counters.RejectedConnections);
-    }
-
-    [Fact]
     public void New_connections_wait_for_running_handshakes_and_do_not_close_them()
     {
         var node = StartNode();

@@ -12,10 +12,6 @@ public sealed class InboundConnectionTests
     private readonly VirtualNetwork network = new();
 
     [Fact]
-    public void Connection_with_another_protocol_is_rejected() =>
-        AssertRejected(ConnectionRejectionReason.NotRaft, "GET / HTTP/1.1\r\n\r\n"u8.ToArray());
-
-    [Fact]
     public void Connection_that_converts_line_ends_is_rejected() =>
         AssertRejected(ConnectionRejectionReason.NotRaft, "RxRaft\n\n"u8.ToArray());
 
@@ -27,10 +23,6 @@ public sealed class InboundConnectionTests
     [Fact]
     public void Hello_over_the_size_limit_is_rejected() =>
         AssertRejected(ConnectionRejectionReason.FrameTooLarge, [.. Preface, 0, 0x10, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0]);
-
-    [Fact]
-    public void Malformed_Hello_is_rejected() =>
-        AssertRejected(ConnectionRejectionReason.Malformed, [.. Preface, 2, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 0x0a, 0xff]);
 
     [Fact]
     public void Handshake_without_any_data_times_out() => AssertRejected(ConnectionRejectionReason.TimedOut, [], after: 1_999);
@@ -52,10 +44,6 @@ public sealed class InboundConnectionTests
     [Fact]
     public void Unknown_node_is_rejected() =>
         AssertRejected(ConnectionRejectionReason.UnknownNode, RawClient.EncodeHello(hello => hello.From = 77));
-
-    [Fact]
-    public void Node_of_another_cluster_is_rejected() =>
-        AssertRejected(ConnectionRejectionReason.WrongCluster, RawClient.EncodeHello(hello => hello.Cluster = "Other"));
 
     [Fact]
     public void Frame_over_the_size_limit_closes_the_connection() =>

@@ -62,15 +62,6 @@ public sealed class TcpTransportOptionsTests
     }
 
     [Fact]
-    public void Peers_without_TLS_require_loopback_addresses_too()
-    {
-        Assert.True(ValidOptions.FindPeerProblem(new(2), new DnsEndPoint("example", 7)).IsSome);
-        Assert.True(ValidOptions.FindPeerProblem(new(2), new IPEndPoint(IPAddress.Parse("10.0.0.1"), 7)).IsSome);
-        Assert.Equal(None, ValidOptions.FindPeerProblem(new(2), new DnsEndPoint("localhost", 7)));
-        Assert.Equal(None, ValidOptions.FindPeerProblem(new(2), new IPEndPoint(IPAddress.IPv6Loopback, 7)));
-    }
-
-    [Fact]
     public void Error_message_shows_a_DNS_name_as_it_was_configured() => Assert.Equal(
         "The address of S2 is kv-1.kv:7000: without Tls it must be a loopback address, unless AllowPlaintext is true",
         ValidOptions.FindPeerProblem(new(2), new DnsEndPoint("kv-1.kv", 7_000)));

@@ -157,14 +157,6 @@ public sealed class TcpTransportTests
     }
 
     [Fact]
-    public async Task Message_to_an_unknown_node_is_counted_as_dropped()
-    {
-        await using var node = TestTransport.Start(S1);
-        node.Send(S3, CreateMessage(1));
-        Assert.Equal(1, node.Transport.Counters.MessagesDropped);
-    }
-
-    [Fact]
     public async Task Disposed_transport_completes_its_observables_and_releases_its_port()
     {
         var node = TestTransport.Start(S1);

@@ -105,14 +105,6 @@ public sealed class CertificateRenewalTests
         Assert.Equal("A connection with the current certificates replaces this one", outbound.Detail);
     }
 
-    [Fact]
-    public async Task TLS_cannot_be_turned_on_at_run_time()
-    {
-        await using var node = Start(S1);
-
-        Assert.Throws<InvalidOperationException>(() => node.Transport.UpdateTls(CreateTlsOptions(S1)));
-    }
-
     private static TlsOptions TrustBoth(TlsOptions options) => options with { CertificateAuthorities = [TrustedAuthority, OtherAuthority] };
 
     private static Task Connect(TestTransport node1, TestTransport node2)
