@@ -25,6 +25,15 @@ public sealed class LeaseScheduleTests
     }
 
     [Fact]
+    public void New_lease_does_not_postpone_the_renewal_of_the_others()
+    {
+        run.WaitUntil(3_000);
+        run.Given(new Added(2));
+
+        Assert.IsType<LeaseEffect.Renew>(Assert.Single(run.WaitUntil(4_000)).Effect);
+    }
+
+    [Fact]
     public void Renewal_shows_the_latest_token()
     {
         run.Given(new Wanted(1, Token: 9));
