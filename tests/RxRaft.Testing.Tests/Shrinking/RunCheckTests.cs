@@ -1,5 +1,4 @@
 using System.Linq;
-using RxRaft.Verification;
 
 namespace RxRaft.Tests;
 
@@ -75,7 +74,7 @@ public sealed class RunCheckTests
     /// <summary>Returns the run of the first seed that violates the property.</summary>
     /// <remarks>Without membership changes: a failure that depends on one keeps all its events.</remarks>
     private static (ulong Seed, RecordedRun Run) FindFailingRun(Func<NodeState, Input, Transition> defect, string property) =>
-        new SeedRange(1, 100).Seeds
+        Enumerable.Range(1, 100).Select(seed => (ulong)seed)
             .Where(seed => SwarmPlan.FromSeed(seed).Faults is { MembershipChanges: false, StorageLosses: false })
             .Select(seed => (Seed: seed, Recorded: Record(defect, seed)))
             .Where(each => each.Recorded.Result.Failure.Exists(failure => failure.Property == property))

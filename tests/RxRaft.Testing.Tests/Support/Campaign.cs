@@ -1,15 +1,8 @@
-using System.Globalization;
-
 namespace RxRaft.Tests;
 
 /// <summary>Runs a scenario with many seeds, on a reliable or an unreliable network.</summary>
 internal static class Campaign
 {
-    /// <summary>The number of seeds: 20, or the value of <c>RXRAFT_SEEDS</c>.</summary>
-    public static readonly int SeedCount = Environment.GetEnvironmentVariable("RXRAFT_SEEDS") is { Length: > 0 } count
-        ? int.Parse(count, CultureInfo.InvariantCulture)
-        : 20;
-
     /// <summary>The names of the networks, for theories.</summary>
     public static TheoryData<string> Networks => new("reliable", "unreliable");
 
@@ -23,7 +16,7 @@ internal static class Campaign
         string network, Action<KeyValueCluster, SeededRandom> scenario,
         Func<SimulatedClusterOptions, SimulatedClusterOptions>? configure = null)
     {
-        for (var seed = 1UL; seed <= (ulong)SeedCount; seed++)
+        for (var seed = 1UL; seed <= (ulong)CampaignSeeds.Count; seed++)
         {
             var options = SimulatedClusterOptions.Create(nodes: 3 + (int)(seed % 5), seed) with { Network = GetNetworkFaults(network) };
             using var store = new KeyValueCluster(configure is null ? options : configure(options));

@@ -1,6 +1,5 @@
 using System.Collections.Generic;
 using System.Linq;
-using RxRaft.Verification;
 
 namespace RxRaft.Tests;
 
@@ -13,14 +12,13 @@ public sealed class CrashPointTestTests
     public void Cluster_survives_a_crash_at_every_point_of_a_run()
     {
         var points = ShortTest.FindCrashPoints(seed: 1);
-        var summary = new SimulationRunner { WorkerCount = 2 }.Run(
-            points.AsEnumerable().Select(Func<SimulationResult> (point) => () => ShortTest.Run(seed: 1, point)), (_, _) => { });
+        var results = points.AsEnumerable().Select(point => ShortTest.Run(seed: 1, point)).ToList();
+        var reasons = results.Aggregate(ReasonCounts.Empty, (sum, result) => sum + result.Reasons);
 
-        Assert.True(summary.Failures.IsEmpty, $"{summary.Failures.HeadOrNone()}");
-        Assert.Equal((ulong)points.Count, summary.CompletedRuns);
+        Assert.All(results, result => Assert.True(result.Failure.IsNone, $"{result}"));
         Assert.True(points.Count > 300, $"only {points.Count} points");
-        Assert.Contains("Reason.LogCompacted", summary.Reasons.Occurred.Map(reason => reason.Name));
-        Assert.Contains("Reason.ConfigurationAppended", summary.Reasons.Occurred.Map(reason => reason.Name));
+        Assert.Contains("Reason.LogCompacted", reasons.Occurred.Map(reason => reason.Name));
+        Assert.Contains("Reason.ConfigurationAppended", reasons.Occurred.Map(reason => reason.Name));
     }
 
     [Fact]

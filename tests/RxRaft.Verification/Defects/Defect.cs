@@ -15,6 +15,8 @@ namespace RxRaft.Verification;
 internal sealed record Defect(
     int Number, string Title, string File, string Original, string Replacement, Map<string, string> Explanations = default)
 {
+    public Option<LastDetection> LastDetection { get; init; }
+
     /// <summary>Whether the defect is in the running node, of which simulations execute only a small part.</summary>
     public bool IsInRuntime => !File.StartsWith("src/RxRaft.Core/", StringComparison.Ordinal);
 

@@ -13,8 +13,14 @@ internal static class DefectsCommand
     public static Cli.Command Create() => new Cli.Command("defects", Description).WithAction(
         DefectsArguments.Options, input => DefectsArguments.Read(input, ReadDefects()), (options, _) => Run(options, ReadDefects()));
 
-    private static Seq<Defect> ReadDefects() =>
-        Defect.ParseList(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Defects", "defects.txt")));
+    private static Seq<Defect> ReadDefects()
+    {
+        var report = Read("README.md");
+        return Defect.ParseList(Read("defects.txt"))
+            .Map(defect => defect with { LastDetection = LastDetection.Find(report, defect.Number) }).Strict();
+
+        static string Read(string file) => File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Defects", file));
+    }
 
     private static int Run(DefectsOptions options, Seq<Defect> defects)
     {

@@ -20,7 +20,9 @@ internal sealed record Detector(string Name, string Project, TimeSpan Timeout, S
         new Detector("core", "RxRaft.Core.Tests", TimeSpan.FromMinutes(10)),
         new Detector("swarm", Program, TimeSpan.FromMinutes(10), Seq1("swarm --first --seeds 1..300")),
         new Detector("simulation", "RxRaft.Testing.Tests", TimeSpan.FromMinutes(20)),
+        new Detector("scripts", "RxRaft.Verification.Tests", TimeSpan.FromMinutes(20)),
         new Detector("runtime", "RxRaft.Tests", TimeSpan.FromMinutes(20)),
+        new Detector("hosting", "RxRaft.Hosting.Tests", TimeSpan.FromMinutes(20)),
         new Detector("network", Program, TimeSpan.FromMinutes(10), Seq1("network --first --seeds 1..120")),
         new Detector("system", Program, TimeSpan.FromMinutes(20), Seq1("system --first --seeds 1..300")),
         new Detector("checker", Program, TimeSpan.FromMinutes(10), Seq(
@@ -34,14 +36,15 @@ internal sealed record Detector(string Name, string Project, TimeSpan Timeout, S
             "check --terms 1 --entries 2 --proposals 0 --blank on --discoveries 2 --in-flight 2 --heal 20")));
 
     /// <summary>Whether the detector runs whole nodes with threads, connections and storage.</summary>
-    public bool RunsRuntime => Name == "runtime";
+    public bool RunsRuntime => Name is "runtime" or "hosting";
 
     public bool IsTestProject => Searches.IsEmpty;
 
     /// <summary>Orders the detectors for a defect: the lower, the likelier this one detects it.</summary>
     public int GetRank(Defect defect) => (Name, defect) switch
     {
-        ("simulation" or "network", { IsInNetwork: true }) => 0,
+        _ when FindLastFailure(defect).IsSome => -1,
+        ("scripts" or "network", { IsInNetwork: true }) => 0,
         ("system", { IsInParts: true }) or ("simulation", { IsInSimulator: true }) => 0,
         _ when RunsRuntime == defect.IsInRuntime => 1,
         _ => 2,
@@ -57,7 +60,7 @@ internal sealed record Detector(string Name, string Project, TimeSpan Timeout, S
         var program = workspace.GetProgram(this);
         var runs = IsTestProject
             ? GetTestFilters(workspace.Root, defect).Map(filter => GetTestArguments(program, filter))
-            : Searches.Map(arguments => program.Cons(toSeq(arguments.Split(' '))));
+            : GetSearches(defect).Map(arguments => program.Cons(toSeq(arguments.Split(' '))));
         var processorTime = TimeSpan.Zero;
         foreach (var (index, arguments) in runs.Index())
         {
@@ -77,8 +80,8 @@ internal sealed record Detector(string Name, string Project, TimeSpan Timeout, S
         + Seq("--", "xUnit.StopOnFail=true");
 
     /// <summary>
-    /// Divides all tests into runs, so that those that probably fail come first. These are the class that detected the defect last time,
-    /// or else those that are named after its file. Then come those in the same top folder, and then the others.
+    /// Divides all tests into runs, so that those that probably fail come first. These are the test that detected the defect last time,
+    /// and those that are named after its file. Then come those in the same top folder, and then the others.
     /// </summary>
     private Seq<string> GetTestFilters(string root, Option<Defect> defect)
     {
@@ -86,22 +89,23 @@ internal sealed record Detector(string Name, string Project, TimeSpan Timeout, S
         if (defect.Case is not Defect planted) return Seq1($"{Test}~.");
 
         var tests   = Path.Combine(root, "tests", Project);
-        var named   = FindTestClasses(tests, GuessTestPrefix(root, planted));
-        var folder  = Name == "simulation" && planted.IsInNetwork ? "Network" : planted.File.Split('/')[2];
+        var named   = FindTestClasses(tests, Path.GetFileNameWithoutExtension(planted.File));
+        var folder  = Name == "scripts" && planted.IsInNetwork ? "Network" : planted.File.Split('/')[2];
         var related = FindTestClasses(Path.Combine(tests, folder), prefix: "").Except(named).ToList();
         return Seq(
+                FindLastFailure(planted).Match(test => $"{Test}~.{test}", ""),
                 string.Join('|', named.Select(name => $"{Test}~.{name}.")),
                 string.Join('|', related.Select(name => $"{Test}~.{name}.")),
                 string.Join('&', named.Concat(related).Select(name => $"{Test}!~.{name}.").Append($"{Test}~.")))
             .Filter(filter => filter.Length > 0);
     }
 
-    private static string GuessTestPrefix(string root, Defect defect)
-    {
-        var report = File.ReadAllText(Path.Combine(root, "tests", Program, "Defects", "README.md"));
-        var lastFailure = Regex.Match(report, $@"^- {defect.Number}: (\w+)Tests\.", RegexOptions.Multiline);
-        return lastFailure.Success ? lastFailure.Groups[1].Value : Path.GetFileNameWithoutExtension(defect.File);
-    }
+    /// <summary>Puts the seed that detected the defect last time before the whole range.</summary>
+    private Seq<string> GetSearches(Option<Defect> defect) =>
+        defect.Bind(FindLastFailure).Map(seed => Regex.Replace(Searches[0], @"\d+\.\.\d+", $"{seed}..{seed}")).ToSeq() + Searches;
+
+    private Option<string> FindLastFailure(Defect defect) =>
+        defect.LastDetection.Filter(last => last.Detector == Name).Map(last => last.TestOrSeed);
 
     private static string[] FindTestClasses(string folder, string prefix) => !Directory.Exists(folder)
         ? []

@@ -19,7 +19,8 @@ internal static class MarkdownReport
             --markdown tests/RxRaft.Verification/Defects/README.md
         ```
 
-        It stops at the first detector that detects a defect. With `--all` it runs the others too.
+        It begins with the test or seed that this page names, and stops at the first detector that detects a defect.
+        With `--all` it runs the others too.
 
 
         """;
@@ -55,7 +56,7 @@ internal static class MarkdownReport
         detector.IsTestProject
             ? $"the tests in `tests/{detector.Project}`. The table shows the class of the first failed test; its name is at the end.\n"
         : detector.Searches.Count == 1
-            ? $"`{detector.Searches[0]}`. The table shows the first failed seed.\n"
+            ? $"`{detector.Searches[0]}`. The table shows a failed seed.\n"
         : "the model checker. The table shows the search, the length of the shortest trace to the violation, and the number of "
             + "explored states. These searches run until one finds a violation:\n"
             + string.Concat(detector.Searches.Map((index, search) => $"  - {Detector.GetLetter(index)}: `{search}`\n")));

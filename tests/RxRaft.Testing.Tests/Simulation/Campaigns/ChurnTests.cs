@@ -25,7 +25,7 @@ public sealed class SnapshotChurnTests : ChurnCampaign
     {
         var installedSnapshots = Run(network, hasOperatorActions: false, UseSmallSnapshots);
 
-        Assert.True(installedSnapshots > Campaign.SeedCount / 4, $"only {installedSnapshots} snapshots were installed");
+        Assert.True(installedSnapshots > CampaignSeeds.Count / 4, $"only {installedSnapshots} snapshots were installed");
     }
 }
 
@@ -42,8 +42,8 @@ public sealed class MembershipChurnTests : ChurnCampaign
             NewMembers = [.. Enumerable.Range(options.Configuration.Members.Count + 1, 2).Select(id => new NodeId((ulong)id))],
         });
 
-        Assert.True(installedSnapshots > Campaign.SeedCount / 4, $"only {installedSnapshots} snapshots were installed");
-        Assert.True(ConfigurationChanges > Campaign.SeedCount, $"only {ConfigurationChanges} configuration changes");
+        Assert.True(installedSnapshots > CampaignSeeds.Count / 4, $"only {installedSnapshots} snapshots were installed");
+        Assert.True(ConfigurationChanges > CampaignSeeds.Count, $"only {ConfigurationChanges} configuration changes");
     }
 }
 
@@ -85,7 +85,7 @@ public abstract class ChurnCampaign
             answers += workload.AnswerCount;
         }, configure);
 
-        Assert.True(answers > 5 * Campaign.SeedCount, $"only {answers} answers");
+        Assert.True(answers > 5 * CampaignSeeds.Count, $"only {answers} answers");
         return installedSnapshots;
     }
 

@@ -4,7 +4,6 @@ using System.Linq;
 using System.Reactive.Concurrency;
 using System.Reactive.Linq;
 using System.Threading.Tasks;
-using RxRaft.Verification;
 using static RxRaft.Tests.Deployments;
 
 namespace RxRaft.Tests;
@@ -19,7 +18,8 @@ public sealed class DocumentedChangeTests
     [Fact]
     public void Every_change_on_the_page_has_a_test()
     {
-        var section = File.ReadAllText(Path.Combine(DefectsCommand.FindRepository(), "src/docs/guides/upgrades.md")).Split("| Change |")[1];
+        var page = File.ReadAllText(Path.Combine(TestFiles.GetDirectory("../../src/docs/guides"), "upgrades.md"));
+        var section = page.Split("| Change |")[1];
         var rows = section.Split('\n').Skip(2).TakeWhile(line => line.StartsWith('|')).Select(row => row.Split('|')[1].Trim());
 
         Assert.Equal(rows, DocumentedChanges.Table.Select(change => change.Quote).Distinct());

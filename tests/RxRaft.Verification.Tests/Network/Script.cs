@@ -33,7 +33,7 @@ internal static class Script
             Assert.Fail($"""
                 Seed {seed}, {world.Failure}
                   plan: {world.Plan}
-                  repeat: {SeedsVariable}={seed} dotnet test tests/RxRaft.Testing.Tests --filter {test}
+                  repeat: {SeedsVariable}={seed} dotnet test tests/RxRaft.Verification.Tests --filter {test}
                 {trace}
                 """);
         }

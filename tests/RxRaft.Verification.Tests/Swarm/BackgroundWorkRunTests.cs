@@ -1,5 +1,4 @@
 using System.Linq;
-using RxRaft.Tests;
 using RxRaft.Verification;
 
 namespace RxRaft.Testing;
@@ -9,7 +8,7 @@ public sealed class BackgroundWorkRunTests
     [Fact]
     public void Timers_and_the_outbox_keep_their_promises_under_faults_and_restores()
     {
-        var runs = Enumerable.Range(1, Math.Max(8, Campaign.SeedCount / 3)).Select(seed => (seed, Run: new BackgroundWorkRun((ulong)seed)))
+        var runs = Enumerable.Range(1, Math.Max(8, CampaignSeeds.Count / 3)).Select(seed => (seed, Run: new BackgroundWorkRun((ulong)seed)))
             .ToList();
 
         Assert.Empty(runs.SelectMany(run => run.Run.Run().Map(failure => $"seed {run.seed}: {failure.Detail}")));

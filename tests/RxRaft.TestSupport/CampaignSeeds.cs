@@ -1,0 +1,12 @@
+using System.Globalization;
+
+namespace RxRaft.TestSupport;
+
+/// <summary>The seeds of a test that repeats one scenario with random faults.</summary>
+public static class CampaignSeeds
+{
+    /// <summary>20, or the value of <c>RXRAFT_SEEDS</c>.</summary>
+    public static int Count { get; } = Environment.GetEnvironmentVariable("RXRAFT_SEEDS") is { Length: > 0 } count
+        ? int.Parse(count, CultureInfo.InvariantCulture)
+        : 20;
+}
