@@ -40,9 +40,10 @@ internal sealed class QueryTable<TState, TCommand, TResult>(NodeId node)
     {
         var filter = query as IFeedFilter<TState, TCommand, TResult> ?? throw new InvalidOperationException("It is not a filter");
         var bound = filter.Bind(argument);
+        var includes = ((TCommand Command, TResult Result) applied) => bound.Includes(applied.Command, applied.Result);
         return new BoundFilter<TState, TCommand, TResult>(
-            state => RunFilter(call.Name, () => bound.SelectState(state)),
-            (command, result) => RunFilter(call.Name, () => bound.Includes(command, result)));
+            state => RunFilter(call.Name, bound.SelectState, state),
+            (command, result) => RunFilter(call.Name, includes, (command, result)));
     });
 
     /// <summary>Creates the rejection for an exception of a query, a filter or their serializers.</summary>
@@ -53,11 +54,11 @@ internal sealed class QueryTable<TState, TCommand, TResult>(NodeId node)
         return new(RejectionCause.QueryFailed, $"{subject} has failed at {node}: {Handshake.SanitizeForLog(failure.Message)}");
     }
 
-    private T RunFilter<T>(string name, Func<T> function)
+    private TOut RunFilter<TIn, TOut>(string name, Func<TIn, TOut> function, TIn input)
     {
         try
         {
-            return function();
+            return function(input);
         }
         catch (Exception failure)
         {

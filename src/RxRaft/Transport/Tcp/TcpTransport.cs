@@ -116,7 +116,7 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
         NodeMap.From(peers.All.Select(peer => (peer.Id, PeerAddress.Format(peer.Address)))), (all, own) => all.Add(NodeId, own))
         .ToValueDictionary();
 
-    /// <summary>The address that this node announces, or null: see <see cref="TcpTransportOptions.Peers"/>.</summary>
+    /// <summary>The address that this node announces, if it has one: see <see cref="TcpTransportOptions.Peers"/>.</summary>
     public Option<string> Address => Optional(peers.Book.Own);
 
     /// <inheritdoc cref="OperatorChannel"/>
