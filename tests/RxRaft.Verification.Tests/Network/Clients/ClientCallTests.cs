@@ -53,8 +53,9 @@ public sealed class ClientCallTests
     public void Rejected_retry_of_ForgetStream_has_an_unknown_outcome() => Script.Play(world =>
     {
         var (client, nodes) = ScriptedNode.StartGroup(world);
+        nodes[0].Answer = ScriptedNode.OpenSession;
         var forgetting = client.Remote.ForgetStreamAsync("import");
-        world.Run(50);
+        world.Await(() => nodes[0].Requests is [.., { ClaimStream: not null }], 5_000, "The first attempt reaches the leader");
 
         nodes[1].Answer = _ => ScriptedNode.CreateRefusal(RejectionCause.InvalidRequest);
         nodes[1].Announce(2, 2);

@@ -1,10 +1,10 @@
 using System.Collections.Generic;
 
-namespace RxRaft.Tests;
+namespace RxRaft.TestSupport;
 
 /// <summary>Variants of the algorithm, each with one defect.</summary>
 /// <remarks>The numbered defects are those of a published solution of the MIT Raft lab.</remarks>
-internal static class Defects
+public static class Defects
 {
     /// <summary>
     /// 1. A RequestVote of an earlier term is answered instead of rejected. The node may grant its vote, and its term decreases.

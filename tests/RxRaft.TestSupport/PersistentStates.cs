@@ -1,7 +1,7 @@
-namespace RxRaft.Tests;
+namespace RxRaft.TestSupport;
 
 /// <summary>Creates the persistent state of a node in a cluster of three.</summary>
-internal static class PersistentStates
+public static class PersistentStates
 {
     /// <param name="currentTerm">The current term.</param>
     /// <param name="votedFor">The vote in the current term.</param>
