@@ -20,6 +20,9 @@ internal sealed record CertificateUsage(string Name, string Oid, string Purpose)
     public static readonly CertificateUsage Server = new("serverAuth", "1.3.6.1.5.5.7.3.1", "accept connections");
     public static readonly CertificateUsage Client = new("clientAuth", "1.3.6.1.5.5.7.3.2", "connect to nodes");
 
+    /// <summary>The last handshake that has worked. A starting host validates its options four times.</summary>
+    private static volatile Trial? lastSuccess;
+
     /// <summary>Says why a certificate with a private key would fail in handshakes in these roles, apart from trust and dates.</summary>
     public static Option<string> FindProblem(TlsOptions tls, params CertificateUsage[] usages)
     {
@@ -27,7 +30,7 @@ internal sealed record CertificateUsage(string Name, string Oid, string Purpose)
             return $"{nameof(tls.MinimumVersion)} of TLS is {tls.MinimumVersion}: it must be {TlsVersion.Tls12} or {TlsVersion.Tls13}";
 
         var missing = usages.Select(usage => usage.FindMissing(tls)).OfType<string>().ToList();
-        if (missing.Count == 0) return Optional(FindHandshakeProblem(tls, isServer: usages.Contains(Server)));
+        if (missing.Count == 0) return Optional(FindNewHandshakeProblem(tls, isServer: usages.Contains(Server)));
 
         var needed = string.Join(" and ", usages.Select(usage => usage.Name));
         return DescribeUnusable(tls, $"{string.Join(", and ", missing)}. Issue one with {needed}");
@@ -97,6 +100,17 @@ internal sealed record CertificateUsage(string Name, string Oid, string Purpose)
         }
     }
 
+    /// <remarks>Only for files. In code, the same certificate can have its key in another store.</remarks>
+    private static string? FindNewHandshakeProblem(TlsOptions tls, bool isServer)
+    {
+        var trial = tls.WatchedFiles is { } files ? new Trial(files.Certificate, tls.MinimumVersion, isServer) : null;
+        if (trial is not null && trial == lastSuccess) return null;
+
+        var problem = FindHandshakeProblem(tls, isServer);
+        if (problem is null) lastSuccess = trial;
+        return problem;
+    }
+
     private string? FindMissing(TlsOptions tls)
     {
         using var chain = new X509Chain { ChainPolicy = tls.CreateOfflineChainPolicy() };
@@ -114,4 +128,6 @@ internal sealed record CertificateUsage(string Name, string Oid, string Purpose)
         public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
             writer.AsStream().WriteAsync(buffer, cancellationToken);
     }
+
+    private sealed record Trial(PemFiles.PemFile Certificate, TlsVersion MinimumVersion, bool IsServer);
 }

@@ -20,12 +20,19 @@ internal sealed record PemFiles(PemFiles.PemFile Certificate, PemFiles.PemFile P
         var (intermediates, authorities) = (Certificate.ParseCertificates(), Authorities.ParseCertificates());
         if (intermediates.Count == 0) throw new CryptographicException($"'{Certificate.Path}' contains no certificate in PEM format");
 
-        using var certificate = AddPrivateKey(intermediates[0]);
+        var certificate = AddPrivateKey(intermediates[0]);
         intermediates.RemoveAt(0);
 
-        // Converts to PKCS 12, because some operating systems cannot use a separately loaded private key for TLS.
-        var withKey = X509CertificateLoader.LoadPkcs12(certificate.Export(X509ContentType.Pkcs12), password: null);
-        return new(withKey, authorities) { IntermediateCertificates = intermediates };
+        return new(OperatingSystem.IsLinux() ? certificate : ReloadAsPkcs12(certificate), authorities)
+        {
+            IntermediateCertificates = intermediates,
+        };
+    }
+
+    /// <summary>Other systems than Linux cannot use a separately loaded private key for TLS. Disposes the original.</summary>
+    private static X509Certificate2 ReloadAsPkcs12(X509Certificate2 original)
+    {
+        using (original) return X509CertificateLoader.LoadPkcs12(original.Export(X509ContentType.Pkcs12), password: null);
     }
 
     private X509Certificate2 AddPrivateKey(X509Certificate2 certificate)
