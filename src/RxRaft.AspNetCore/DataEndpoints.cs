@@ -4,7 +4,6 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.IO.Pipelines;
 using System.Linq;
-using System.Text.Json;
 using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.AspNetCore.Http;
@@ -16,8 +15,11 @@ internal sealed class DataEndpoints(RaftOperations operations)
 {
     private const int MaxRows = 10_000;
 
-    public async Task<IResult> GetParts(CancellationToken aborted) =>
-        Results.Json(await operations.DescribePartsAsync(MaxRows, aborted).ConfigureAwait(false), JsonSerializerOptions.Web);
+    public async Task<IResult> GetParts(CancellationToken aborted)
+    {
+        var parts = await operations.DescribePartsAsync(MaxRows, aborted).ConfigureAwait(false);
+        return Results.Json(parts, EndpointJson.Default.IEnumerablePartReport);
+    }
 
     public async Task<IResult> GetState(string? part, HttpResponse response, CancellationToken aborted)
     {
@@ -35,13 +37,13 @@ internal sealed class DataEndpoints(RaftOperations operations)
     public async Task<IResult> GetSettings(CancellationToken aborted)
     {
         var state = await operations.ReadSettingsAsync(aborted).ConfigureAwait(false);
-        return Results.Json(state.Values, JsonSerializerOptions.Web);
+        return Results.Json(state.Values, EndpointJson.Default.ImmutableSortedDictionaryStringString);
     }
 
     public async Task<IResult> GetSettingsHistory(CancellationToken aborted)
     {
         var state = await operations.ReadSettingsAsync(aborted).ConfigureAwait(false);
-        return Results.Json(SettingsPart.DescribeHistory(state), JsonSerializerOptions.Web);
+        return Results.Json(SettingsPart.DescribeHistory(state), EndpointJson.Default.IEnumerableSettingsHistoryEntry);
     }
 
     public async Task<IResult> ChangeSettings(HttpRequest request, CancellationToken aborted)

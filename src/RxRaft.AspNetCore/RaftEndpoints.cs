@@ -20,7 +20,7 @@ internal sealed class RaftEndpoints(RaftOperations operations)
     private static readonly TimeSpan StopCheckInterval = TimeSpan.FromMilliseconds(500);
 
     public async Task<IResult> GetStatus(CancellationToken aborted) =>
-        Results.Json(await operations.GetStatusAsync(aborted).ConfigureAwait(false), JsonSerializerOptions.Web);
+        Results.Json(await operations.GetStatusAsync(aborted).ConfigureAwait(false), EndpointJson.Default.ClusterStatus);
 
     /// <remarks>It can wait, because a <c>preStop</c> hook of Kubernetes sends one request, and stops the pod after any answer.</remarks>
     public async Task<IResult> CheckStop(string? node, string? wait, HttpContext http, CancellationToken aborted)
@@ -116,14 +116,15 @@ internal sealed class RaftEndpoints(RaftOperations operations)
         if (length > maxBytes)
             throw new BadHttpRequestException($"The body has more than {maxBytes} bytes", StatusCodes.Status413PayloadTooLarge);
 
+        var contract = EndpointJson.Default.Options.GetContract<T>();
         try
         {
-            return length == 0 ? null : JsonSerializer.Deserialize<T>(body.AsSpan(0, length), JsonSerializerOptions.Web);
+            return length == 0 ? null : JsonSerializer.Deserialize(body.AsSpan(0, length), contract);
         }
         catch (JsonException failure)
         {
             throw new BadHttpRequestException(
-                $"The body is invalid at {failure.Path}: send JSON like {JsonSerializer.Serialize(example, JsonSerializerOptions.Web)}");
+                $"The body is invalid at {failure.Path}: send JSON like {JsonSerializer.Serialize(example, contract)}");
         }
     }
 }

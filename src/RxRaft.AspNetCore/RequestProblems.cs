@@ -24,7 +24,7 @@ internal sealed partial class RequestProblems(RequestDelegate next, ILogger logg
             if (failure is RaftRequestException { Failure: RequestFailure.Rejected, Cause: var cause }) members["cause"] = cause.ToString();
             http.Response.Clear();
             http.Response.Headers.CacheControl = "no-store";
-            await Results.Problem(detail, statusCode: status, extensions: members).ExecuteAsync(http).ConfigureAwait(false);
+            await Problems.Create(status, detail, members).ExecuteAsync(http).ConfigureAwait(false);
         }
     }
 

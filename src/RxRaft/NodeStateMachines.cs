@@ -19,6 +19,9 @@ internal sealed class NodeStateMachines(NodeRuntime runtime) : IPartVisitor<Raft
     /// <exception cref="ArgumentException">An option or a state machine is wrong.</exception>
     public static NodeStateMachines Start(RaftNodeOptions options, RaftPart? main = null)
     {
+        if (options.IsDeterminismChecked && !HashOrderRewriter.IsSupported)
+            (options.Host?.LogMissingCheck ?? Console.Error.WriteLine)(HashOrderRewriter.UnsupportedWarning);
+
         PartValidation.ValidateList(options.Parts);
         var all = main is null ? options.Parts : [main, .. options.Parts];
 

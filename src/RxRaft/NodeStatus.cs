@@ -77,7 +77,7 @@ public sealed record NodeStatus
         Role            = GetRole(state),
         Term            = state.CurrentTerm,
         Leader          = state.LeaderId,
-        Membership   = state.Configuration,
+        Membership      = state.Configuration,
         IsVoter         = state.IsVoter,
         ClusterIdentity = state.Configuration.Metadata.Identity,
         FirstIndex      = state.Log.Base.Index.Next,

@@ -101,7 +101,7 @@ public sealed class LayerTests
         select $"global using {(item.Attribute("Static") is null ? alias : "static ")}{item.Attribute("Include")!.Value};");
 
     /// <summary>The assemblies of this process, which include all that the projects depend on. Sources take precedence over them.</summary>
-    private static IEnumerable<MetadataReference> GetReferences() =>
+    internal static IEnumerable<MetadataReference> GetReferences() =>
         ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
             .Select(path => MetadataReference.CreateFromFile(path));
 }

@@ -2,6 +2,7 @@ using System.Collections.Generic;
 using System.Linq;
 using System.Reflection;
 using System.Reflection.Emit;
+using System.Text.RegularExpressions;
 
 namespace RxRaft.Architecture;
 
@@ -26,6 +27,30 @@ public sealed class SequenceTests
 
         Assert.Empty(WrongSequence());
         Assert.True(DropsResultOfAdd(wrong));
+    }
+
+    /// <summary>These packages are published natively, and have one way to join sequences.</summary>
+    [Theory]
+    [InlineData(typeof(Raft))]
+    [InlineData(typeof(RaftNode))]
+    [InlineData(typeof(Hosting.RaftOptions))]
+    [InlineData(typeof(AspNetCore.RaftEndpointOptions))]
+    [InlineData(typeof(DistributedLock.RaftLockProvider))]
+    public void Sequences_are_joined_only_by_ConcatStrict(Type one) => Findings.None(
+        from method in GetMethods(one.Assembly)
+        from call in FindCalls(method)
+        where call.Name is "Concat" or "Append" or "append" or "op_Addition" or "op_BitwiseOr" or "Apply" or "Sequence" or "Traverse"
+        where call.DeclaringType!.Assembly == typeof(Seq<>).Assembly && Regex.IsMatch(call.DeclaringType.Name, "Seq|Validation|Error")
+        select $"{GetName(method)} calls {GetName(call)}");
+
+    [Fact]
+    public void Calls_of_a_method_are_found() => Assert.Contains(FindCalls(((Delegate)WrongSequence).Method), call => call.Name == "Add");
+
+    private static IEnumerable<MethodBase> FindCalls(MethodBase method)
+    {
+        var code = method.GetMethodBody()?.GetILAsByteArray() ?? [];
+        return Enumerable.Range(0, Math.Max(0, code.Length - 4)).Where(at => code[at] == OpCodes.Call.Value)
+            .Select(at => ResolveCall(method, BitConverter.ToInt32(code, at + 1))).OfType<MethodBase>();
     }
 
     private static LanguageExt.Seq<NodeId> WrongSequence() => [new NodeId(1)];

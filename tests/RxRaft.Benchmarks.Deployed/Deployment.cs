@@ -6,8 +6,6 @@ using System.Reactive.Linq;
 
 namespace RxRaft.Benchmarks.Deployed;
 
-internal sealed record Put(string Key, string Value);
-
 /// <summary>Three server processes with mutual TLS and files on disk, and one client. Only for Linux: it reads <c>/proc</c>.</summary>
 internal abstract class Deployment : IAsyncDisposable
 {

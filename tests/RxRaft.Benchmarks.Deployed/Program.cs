@@ -9,7 +9,8 @@ internal static class Program
     public static int Main(string[] args)
     {
         if (args is ["serve", var server, .. var settings]) Serve(server, settings);
-        else if (args is ["rxraft" or "floor" or "etcd" or "host", .. var loads]) MeasureAsync(args[0], loads).GetAwaiter().GetResult();
+        else if (args is ["rxraft" or "native" or "floor" or "etcd" or "host", .. var loads])
+            MeasureAsync(args[0], loads).GetAwaiter().GetResult();
         else return ReportUsage();
         return 0;
     }
@@ -18,7 +19,7 @@ internal static class Program
     {
         var builder = Host.CreateApplicationBuilder(settings);
         builder.Logging.SetMinimumLevel(LogLevel.Error).AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace);
-        if (server == "rxraft") RaftDeployment.AddNode(builder);
+        if (server == "rxraft") Store.AddNode(builder);
         if (server == "floor") FloorServer.Start(builder.Configuration);
         builder.Build().Run();
     }
@@ -28,7 +29,8 @@ internal static class Program
         var loads = Array.ConvertAll(arguments, Load.Parse);
         await using Deployment deployment = system switch
         {
-            "rxraft" => new RaftDeployment(),
+            "rxraft" => new RaftDeployment(nativeServer: null),
+            "native" => new RaftDeployment(Path.Combine(AppContext.BaseDirectory, "native", "RxRaft.Benchmarks.Native")),
             "floor" => new FloorDeployment(),
             "etcd" => new EtcdDeployment(),
             _ => new EmptyDeployment(),
@@ -44,7 +46,8 @@ internal static class Program
 
     private static int ReportUsage()
     {
-        Console.Error.WriteLine("The arguments are rxraft, floor, etcd or host, and then loads as NAME:RATE:BYTES:SECONDS[:SUBSCRIBERS]");
+        Console.Error.WriteLine(
+            "The arguments are rxraft, native, floor, etcd or host, and then loads as NAME:RATE:BYTES:SECONDS[:SUBSCRIBERS]");
         return 2;
     }
 }

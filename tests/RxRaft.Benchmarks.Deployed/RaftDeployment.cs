@@ -5,21 +5,11 @@ using Values = System.Collections.Immutable.ImmutableDictionary<string, string>;
 
 namespace RxRaft.Benchmarks.Deployed;
 
-internal sealed class Store : JsonStateMachine<Values, Put, int>
-{
-    public override Values InitialState => Values.Empty;
-
-    public override (Values State, int Result) Apply(Values values, Put put, ApplyContext context) =>
-        (values.SetItem(put.Key, put.Value), values.Count);
-}
-
 /// <summary>Three hosts with a node each, with default settings.</summary>
-internal sealed class RaftDeployment : Deployment
+/// <param name="nativeServer">The program RxRaft.Benchmarks.Native; null to run this program as the server.</param>
+internal sealed class RaftDeployment(string? nativeServer) : Deployment
 {
     private readonly List<RaftClient<Values, Put, int>> clients = [];
-
-    public static void AddNode(HostApplicationBuilder builder) =>
-        builder.Services.AddRaft(builder.Configuration.GetSection("Raft"), new Store()).ServeClients();
 
     public override Task WriteAsync(Put put) => clients[0].ProposeAsync(put);
 
@@ -38,11 +28,17 @@ internal sealed class RaftDeployment : Deployment
         await base.DisposeAsync();
     }
 
-    protected override ProcessStartInfo DescribeServer(int id, string dataDirectory) => DescribeHost([
-        "rxraft", $"--Raft:Cluster={Certificates.Cluster}", $"--Raft:Id={id}", $"--Raft:Listen={GetAddress(id)}",
+    protected override ProcessStartInfo DescribeServer(int id, string dataDirectory) => nativeServer is null
+        ? DescribeHost(["rxraft", .. ListSettings(id, dataDirectory)])
+        : new(nativeServer, ListSettings(id, dataDirectory));
+
+    private string[] ListSettings(int id, string dataDirectory) =>
+    [
+        $"--Raft:Cluster={Certificates.Cluster}", $"--Raft:Id={id}", $"--Raft:Listen={GetAddress(id)}",
         $"--Raft:DataDirectory={dataDirectory}", .. Ids.Select(peer => $"--Raft:Peers:{peer}={GetAddress(peer)}"),
         $"--Raft:Tls:CertificatePath={Certificates.GetCertificate($"{id}")}", $"--Raft:Tls:PrivateKeyPath={Certificates.GetKey($"{id}")}",
-        $"--Raft:Tls:CertificateAuthorityPath={Certificates.Authority}"]);
+        $"--Raft:Tls:CertificateAuthorityPath={Certificates.Authority}",
+    ];
 
     protected override Task ConnectAsync()
     {

@@ -9,9 +9,11 @@ namespace RxRaft.Benchmarks;
 internal static class Plot
 {
     private static readonly (string Color, MarkerType Marker)[] Styles =
-        [("#0072B2", MarkerType.Circle), ("#777777", MarkerType.Triangle), ("#D55E00", MarkerType.Square)];
+    [
+        ("#0072B2", MarkerType.Circle), ("#009E73", MarkerType.Diamond), ("#777777", MarkerType.Triangle), ("#D55E00", MarkerType.Square),
+    ];
 
-    /// <summary>Returns an SVG image with logarithmic axes, and a line for each of up to three systems.</summary>
+    /// <summary>Returns an SVG image with logarithmic axes, and a line for each of up to four systems.</summary>
     public static string Draw(string xTitle, string yTitle, string[] systems, int[] xs, Func<string, int, double> getY)
     {
         var model = new PlotModel { Background = OxyColors.White, DefaultFont = "Arial", DefaultFontSize = 14, Padding = new(32) };

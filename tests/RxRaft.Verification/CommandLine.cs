@@ -15,6 +15,7 @@ internal static class CommandLine
         DeployCommand.Create(),
         OrdersCommand.Create(),
         DrillsCommand.Create(),
+        NativeCommand.Create(),
         FuzzCommand.Create(),
         DefectsCommand.Create(),
     };

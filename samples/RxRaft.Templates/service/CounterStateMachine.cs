@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json.Serialization;
 using RxRaft;
 
 namespace Service._1;
@@ -9,7 +10,13 @@ public sealed record CounterState(ImmutableDictionary<string, long> Counts);
 /// <summary>A command. Its result is the new count.</summary>
 public sealed record Increment(string Name);
 
-public sealed class CounterStateMachine : JsonStateMachine<CounterState, Increment, long>
+/// <summary>A native program needs all types here that become JSON: in the state machine, in queries and in endpoints.</summary>
+[JsonSerializable(typeof(CounterState))]
+[JsonSerializable(typeof(Increment))]
+[JsonSerializable(typeof(long))]
+public sealed partial class CounterJson : JsonSerializerContext;
+
+public sealed class CounterStateMachine() : JsonStateMachine<CounterState, Increment, long>(CounterJson.Default.Options)
 {
     public static readonly RaftQuery<CounterState, string, long> Count =
         new("count", (state, name) => state.Counts.GetValueOrDefault(name));

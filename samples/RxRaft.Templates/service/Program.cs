@@ -6,6 +6,9 @@ builder.Services.AddRaft(builder.Configuration.GetSection("Raft"), new CounterSt
     .ServeClients(CounterStateMachine.Count);       // other processes can use it, too
 builder.Services.AddHealthChecks().AddRaftReadiness();
 
+// In a native program, endpoints can send and receive only the types that CounterJson lists.
+builder.Services.ConfigureHttpJsonOptions(json => json.SerializerOptions.TypeInfoResolverChain.Add(CounterJson.Default));
+
 var app = builder.Build();
 app.UseRaftProblems();                              // answers 503 while the cluster has no quorum
 app.MapHealthChecks("/ready");

@@ -21,11 +21,13 @@ internal sealed record Chart(string Id, string Title, bool IsLatency, IReadOnlyL
     /// <summary>The columns that uPlot needs: times in Unix seconds, then each series.</summary>
     public string Json => JsonSerializer.Serialize(Series
         .Select(series => Samples.Select(sample => series.GetValue(sample) is { } value ? Math.Round(value, 6) : (double?)null))
-        .Prepend(Samples.Select(sample => (double?)sample.At.ToUnixTimeSeconds())));
+        .Prepend(Samples.Select(sample => (double?)sample.At.ToUnixTimeSeconds())),
+        EndpointJson.Default.IEnumerableIEnumerableNullableDouble);
 
     /// <summary>The time and the number of each new term.</summary>
     public string TermsJson => JsonSerializer.Serialize(Samples.Where((sample, i) => i > 0 && sample.Term != Samples[i - 1].Term)
-        .Select(sample => new { at = sample.At.ToUnixTimeSeconds(), term = Invariant($"T{sample.Term}") }));
+        .Select(sample => new TermMark(sample.At.ToUnixTimeSeconds(), Invariant($"T{sample.Term}"))),
+        EndpointJson.Default.IEnumerableTermMark);
 
     public static Chart OfLatency(string id, string title, IReadOnlyList<HistorySample> samples, Func<HistorySample, Latency?> select) =>
         new(id, title, IsLatency: true, samples,
@@ -42,3 +44,7 @@ internal sealed record Chart(string Id, string Title, bool IsLatency, IReadOnlyL
 
 /// <summary>A line of a chart. It has a gap where the value is null.</summary>
 internal sealed record ChartSeries(string Name, Func<HistorySample, double?> GetValue);
+
+/// <summary>The beginning of a term in a chart.</summary>
+/// <param name="At">In seconds since 1970.</param>
+internal sealed record TermMark(long At, string Term);

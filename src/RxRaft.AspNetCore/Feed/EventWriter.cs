@@ -35,7 +35,7 @@ internal sealed class EventWriter(HttpResponse response, JsonSerializerOptions j
     public void Write(string name, FeedPosition position, object? data)
     {
         // A line break would end the data. In JSON it can only be white space.
-        var bytes = JsonSerializer.SerializeToUtf8Bytes(data, json);
+        var bytes = JsonSerializer.SerializeToUtf8Bytes(data, json.GetTypeInfo(typeof(object)));
         bytes.AsSpan().Replace((byte)'\n', (byte)' ');
         bytes.AsSpan().Replace((byte)'\r', (byte)' ');
 

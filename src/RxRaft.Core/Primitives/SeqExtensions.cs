@@ -8,11 +8,26 @@ internal static class SeqExtensions
     /// <summary>Wraps an array without copying it. The array must not change afterwards.</summary>
     public static Seq<T> AsSeq<T>(this T[] items) => items.ToSeqUnsafe();
 
-    /// <summary>
-    /// Concatenates two sequences. If the first has free capacity, only the items of the second are copied.
-    /// </summary>
-    public static Seq<T> ConcatStrict<T>(this Seq<T> first, Seq<T> second) =>
-        second.IsEmpty ? first : first.IsEmpty ? second : first.Concat(second).Strict();
+    /// <summary>Concatenates two sequences at once. Over many calls, the time is proportional to the length of the second.</summary>
+    public static Seq<T> ConcatStrict<T>(this Seq<T> first, Seq<T> second)
+    {
+        if (first.IsEmpty) return second.Strict();
+
+        var (firstCount, secondCount) = (first.Count, second.Count);
+        if (firstCount > 4 * secondCount)       // Add uses the free capacity of the first, but allocates a small object
+        {
+            for (var i = 0; i < secondCount; i++) first = first.Add(second[i]);
+            return first;
+        }
+
+        var items = new T[firstCount + secondCount];
+        for (var i = 0; i < firstCount; i++) items[i] = first[i];
+        for (var i = 0; i < secondCount; i++) items[firstCount + i] = second[i];
+        return items.AsSeq();
+    }
+
+    /// <summary>Adds an item, if there is one.</summary>
+    public static Seq<T> ConcatStrict<T>(this Seq<T> first, Option<T> second) => first.ConcatStrict(second.ToSeq());
 
     /// <summary>
     /// Adds an item to a sequence that rarely gets a second one. <see cref="Seq{A}.Add"/> would allocate room for eight.

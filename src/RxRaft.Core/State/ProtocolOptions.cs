@@ -148,7 +148,7 @@ public sealed record ProtocolOptions(
     /// <param name="configuration">The first members of the cluster.</param>
     /// <returns>One text for each problem, with the name and the value of the setting. Empty if the node can start.</returns>
     internal Seq<string> FindProblems(NodeId self, ClusterConfiguration configuration) =>
-        FindProblems().Concat(FindConfigurationProblems(self, configuration)).Strict();
+        FindProblems().ConcatStrict(FindConfigurationProblems(self, configuration));
 
     /// <summary>Checks these options for any node, for example one that will join a cluster later.</summary>
     /// <returns>One text for each problem, with the name and the value of the setting. Empty if the node can start.</returns>
@@ -181,7 +181,7 @@ public sealed record ProtocolOptions(
                 $"{Describe(nameof(SessionLifetime), SessionLifetime)}: it must be above 0 ms and at most one day"),
             (StateCheckInterval < TimeSpan.Zero,
                 $"{Describe(nameof(StateCheckInterval), StateCheckInterval)}: it must be at least 0 ms"))
-            .Concat(Limits.Problems).Concat(Snapshots.Problems).Strict();
+            .ConcatStrict(Limits.Problems).ConcatStrict(Snapshots.Problems);
 
     /// <summary>One text for each setting that works but is not recommended, with its name and value.</summary>
     internal Seq<string> Warnings =>
@@ -199,10 +199,11 @@ public sealed record ProtocolOptions(
     private static Seq<string> FindConfigurationProblems(NodeId self, ClusterConfiguration configuration) => configuration switch
     {
         ClusterConfiguration.Simple(var voters, var learners) =>
-            CheckNotEmpty("Voters", voters) + CheckDisjoint("Voters", voters, learners) + CheckContains(self, configuration),
+            CheckNotEmpty("Voters", voters)
+                .ConcatStrict(CheckDisjoint("Voters", voters, learners)).ConcatStrict(CheckContains(self, configuration)),
         ClusterConfiguration.Joint(var oldVoters, var newVoters, var learners) =>
-            CheckNotEmpty("OldVoters", oldVoters) + CheckNotEmpty("NewVoters", newVoters)
-            + CheckDisjoint("NewVoters", newVoters, learners) + CheckContains(self, configuration),
+            CheckNotEmpty("OldVoters", oldVoters).ConcatStrict(CheckNotEmpty("NewVoters", newVoters))
+                .ConcatStrict(CheckDisjoint("NewVoters", newVoters, learners)).ConcatStrict(CheckContains(self, configuration)),
         _ => throw Unreachable.Case(configuration),
     };
 

@@ -17,7 +17,7 @@ internal readonly struct SequenceWindow<T> where T : class
     public ulong Last => GetLastNumber(Younger.IsEmpty ? Older : Younger);
 
     /// <summary>All values held, in order. They may include values that have been removed.</summary>
-    public Seq<(ulong Number, T Value)> All => Older.Concat(Younger).Strict();
+    public Seq<(ulong Number, T Value)> All => Older.ConcatStrict(Younger);
 
     /// <summary>Adds a value.</summary>
     /// <param name="number">Above <see cref="Last"/>.</param>

@@ -79,7 +79,7 @@ public readonly struct SessionResults<TResult> : IEquatable<SessionResults<TResu
     /// <remarks>An array, because every snapshot may contain thousands of them.</remarks>
     internal (ulong Sequence, RequestOutcome<TResult> Outcome)[] ToSortedArray()
     {
-        var (all, first) = (InOrder.All.Concat((OutOfOrder ?? OutOfOrderResults.Empty).All), FirstUnanswered);
+        var (all, first) = (InOrder.All.ConcatStrict((OutOfOrder ?? OutOfOrderResults.Empty).All), FirstUnanswered);
         var stored = all.Filter(result => result.Number >= first).ToArray();
         System.Array.Sort(stored, static (left, right) => left.Item1.CompareTo(right.Item1));
         return stored;
@@ -94,7 +94,7 @@ public readonly struct SessionResults<TResult> : IEquatable<SessionResults<TResu
         public static readonly OutOfOrderResults Empty = new(default, default);
 
         public Seq<(ulong Number, RequestOutcome<TResult> Value)> All =>
-            InOrder.All.Concat(toSeq(Unordered.AsEnumerable())).Strict();
+            InOrder.All.ConcatStrict(toSeq(Unordered.AsEnumerable()));
 
         public Option<RequestOutcome<TResult>> Find(ulong sequence) =>
             sequence > InOrder.Last ? Option<RequestOutcome<TResult>>.None

@@ -11,8 +11,8 @@ internal sealed class LockSerializer : ISerializer<LockCommand>, ISerializer<Loc
 {
     public static readonly LockSerializer Instance = new();
 
-    private static readonly SystemTextJsonSerializer<LeaseCommand> LeaseCommands = new();
-    private static readonly SystemTextJsonSerializer<LeaseResult> LeaseResults = new();
+    private static readonly SystemTextJsonSerializer<LeaseCommand> LeaseCommands = LockJson.CreateSerializer<LeaseCommand>();
+    private static readonly SystemTextJsonSerializer<LeaseResult> LeaseResults = LockJson.CreateSerializer<LeaseResult>();
 
     public void Serialize(LockCommand value, IBufferWriter<byte> writer)
     {

@@ -150,10 +150,10 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : ILeaseStateM
 
     private sealed class TableSerializer : ISerializer<LockTable>
     {
-        private readonly SystemTextJsonSerializer<LockSnapshot> json = new();
+        private static readonly SystemTextJsonSerializer<LockSnapshot> Json = LockJson.CreateSerializer<LockSnapshot>();
 
-        public void Serialize(LockTable value, IBufferWriter<byte> writer) => json.Serialize(value.ToSnapshot(), writer);
+        public void Serialize(LockTable value, IBufferWriter<byte> writer) => Json.Serialize(value.ToSnapshot(), writer);
 
-        public LockTable Deserialize(ReadOnlyMemory<byte> bytes) => LockTable.FromSnapshot(json.Deserialize(bytes));
+        public LockTable Deserialize(ReadOnlyMemory<byte> bytes) => LockTable.FromSnapshot(Json.Deserialize(bytes));
     }
 }

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Text.Json;
@@ -8,7 +9,7 @@ namespace RxRaft.Hosting;
 /// <summary>Identifies a lease. In JSON it is a text, so it can be the key of a dictionary.</summary>
 /// <param name="Holder">The random id of a <see cref="LeaseKeeper"/>.</param>
 /// <param name="Number">The keeper uses each number once, in ascending order.</param>
-[JsonConverter(typeof(Converter))]
+[JsonConverter(typeof(LeaseIdJsonConverter))]
 [SuppressMessage("Design", "CA1036", Justification = "The order has no meaning: it is only for sorted collections")]
 public readonly record struct LeaseId(Guid Holder, long Number) : IComparable<LeaseId>
 {
@@ -29,19 +30,25 @@ public readonly record struct LeaseId(Guid Holder, long Number) : IComparable<Le
         id = new(holder, number);
         return true;
     }
+}
 
-    private sealed class Converter : JsonConverter<LeaseId>
-    {
-        public override LeaseId Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-            TryParse(reader.GetString(), out var id) ? id : throw new JsonException("The id of a lease needs the form holder/number");
+/// <summary>Converts a <see cref="LeaseId"/> to its text. It is public so that generated JSON contracts can name it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed class LeaseIdJsonConverter : JsonConverter<LeaseId>
+{
+    /// <inheritdoc/>
+    public override LeaseId Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+        LeaseId.TryParse(reader.GetString(), out var id) ? id : throw new JsonException("The id of a lease needs the form holder/number");
 
-        public override LeaseId ReadAsPropertyName(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-            Read(ref reader, typeToConvert, options);
+    /// <inheritdoc/>
+    public override LeaseId ReadAsPropertyName(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+        Read(ref reader, typeToConvert, options);
 
-        public override void Write(Utf8JsonWriter writer, LeaseId value, JsonSerializerOptions options) =>
-            writer.WriteStringValue(value.ToString());
+    /// <inheritdoc/>
+    public override void Write(Utf8JsonWriter writer, LeaseId value, JsonSerializerOptions options) =>
+        writer.WriteStringValue(value.ToString());
 
-        public override void WriteAsPropertyName(Utf8JsonWriter writer, LeaseId value, JsonSerializerOptions options) =>
-            writer.WritePropertyName(value.ToString());
-    }
+    /// <inheritdoc/>
+    public override void WriteAsPropertyName(Utf8JsonWriter writer, LeaseId value, JsonSerializerOptions options) =>
+        writer.WritePropertyName(value.ToString());
 }

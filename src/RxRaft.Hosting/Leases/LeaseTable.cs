@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using System.Linq;
 using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 
 namespace RxRaft.Hosting;
 
@@ -61,6 +62,10 @@ public sealed record LeaseTable
 
     /// <summary>The headings for <c>Describe</c>: the process, the age and the id of a lease.</summary>
     public static IReadOnlyList<string> Columns { get; } = ["process", "age", "lease"];
+
+    /// <summary>The generated JSON contracts of this type, <see cref="LeaseCommand"/> and <see cref="LeaseResult"/>.</summary>
+    /// <remarks>A part that has a JSON context must put these before it, because that context cannot see their members.</remarks>
+    public static IJsonTypeInfoResolver JsonContracts => LeaseJson.Default;
 
     /// <summary>Returns whether a lifetime is from 1 s to 1 h.</summary>
     public static bool IsValidLifetime(TimeSpan lifetime) => lifetime >= TimeSpan.FromSeconds(1) && lifetime <= TimeSpan.FromHours(1);

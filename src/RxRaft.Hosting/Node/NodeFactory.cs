@@ -45,6 +45,7 @@ internal sealed class NodeFactory(
             {
                 LogObserverFailure = LogObserverFailure,
                 LogWorkFailure     = LogWorkFailure,
+                LogMissingCheck    = loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory).CheckUnavailable,
                 Outboxes           = [.. handled],
             };
 

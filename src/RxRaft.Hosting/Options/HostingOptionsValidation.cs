@@ -14,14 +14,14 @@ internal static class HostingOptionsValidation
             (options.DataDirectory is { Length: 0 },
                 $"{nameof(options.DataDirectory)} is '': name a directory"))
         .Filter(check => check.IsInvalid).Map(check => check.Problem)
-        .Concat(Seq((nameof(options.LeadershipTransferTimeout), options.LeadershipTransferTimeout),
+        .ConcatStrict(Seq((nameof(options.LeadershipTransferTimeout), options.LeadershipTransferTimeout),
             ($"{nameof(options.Health)}:{nameof(options.Health.ReadTimeout)}", options.Health.ReadTimeout),
             ($"{nameof(options.Health)}:{nameof(options.Health.MaxWriteTime)}", options.Health.MaxWriteTime))
             .Choose(FindDurationProblem))
-        .Concat(RequestTimeouts.FindProblem(options.RequestTimeout))
-        .Concat(options.BindingProblems)
-        .Concat(options.Storage.Problems.Map(problem => $"{nameof(options.Storage)}:{problem}"))
-        .Concat(Optional(options.Journal).ToSeq().Bind(journal => FindJournalProblems(options, journal))).Strict();
+        .ConcatStrict(RequestTimeouts.FindProblem(options.RequestTimeout))
+        .ConcatStrict(options.BindingProblems)
+        .ConcatStrict(options.Storage.Problems.Map(problem => $"{nameof(options.Storage)}:{problem}"))
+        .ConcatStrict(Optional(options.Journal).ToSeq().Bind(journal => FindJournalProblems(options, journal)));
 
     /// <summary>Returns a sentence for each option that must not be null, but is. The other checks would fail at it.</summary>
     public static Seq<string> FindNulls(RaftOptions options) =>
@@ -35,7 +35,7 @@ internal static class HostingOptionsValidation
         .Filter(option => option.IsNull).Map(option => $"{option.Name} is null: give it a value, or leave it out").Strict();
 
     private static Seq<string> FindJournalProblems(RaftOptions options, RaftJournalOptions journal) =>
-        FindJournalDirectoryProblem(options, journal.Directory).ToSeq().Concat(journal.Problems)
+        FindJournalDirectoryProblem(options, journal.Directory).ToSeq().ConcatStrict(journal.Problems)
             .Map(problem => $"{nameof(options.Journal)}:{problem}");
 
     private static Option<string> FindJournalDirectoryProblem(RaftOptions options, string directory) =>

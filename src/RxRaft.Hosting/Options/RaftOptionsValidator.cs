@@ -8,7 +8,7 @@ internal sealed class RaftOptionsValidator(Func<string> getHostName) : IValidate
     public ValidateOptionsResult Validate(string? name, RaftOptions options) =>
         ResolvedRaftOptions.Resolve(options, getHostName()).Match(
             _ => ValidateOptionsResult.Success,
-            problems => ValidateOptionsResult.Fail((problems + GetHints(options)).Map(problem => $"Raft: {problem}")));
+            problems => ValidateOptionsResult.Fail(problems.ConcatStrict(GetHints(options)).Map(problem => $"Raft: {problem}")));
 
     private static Seq<string> GetHints(RaftOptions options) => SingleNode.MentionsCluster(options)
         ? []

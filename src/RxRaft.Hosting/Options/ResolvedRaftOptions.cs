@@ -1,4 +1,5 @@
 using System.Linq;
+using System.Net;
 
 namespace RxRaft.Hosting;
 
@@ -13,7 +14,7 @@ internal sealed record ResolvedRaftOptions(
 
     /// <summary>Problems that the transport and the node would report at their start.</summary>
     private Seq<string> Problems => Transport.Problems
-        + InitialConfiguration.Match(configuration => Protocol.FindProblems(NodeId, configuration), Protocol.FindProblems);
+        .ConcatStrict(InitialConfiguration.Match(configuration => Protocol.FindProblems(NodeId, configuration), Protocol.FindProblems));
 
     /// <summary>Converts the options, or returns all problems, each with the invalid value.</summary>
     /// <param name="hostName">Used if <see cref="RaftOptions.IdFromHostName"/> is set.</param>
@@ -22,20 +23,23 @@ internal sealed record ResolvedRaftOptions(
         if (HostingOptionsValidation.FindNulls(options) is { IsEmpty: false } nulls) return Fail<string, ResolvedRaftOptions>(nulls);
 
         var protocol = options.Protocol;
-        var resolved =
-            (ParseCluster(options), ResolveNodeId(options, hostName), OptionParsing.ParseListenEndPoint(options.Listen),
-                ParsePeers(options), LoadTls(options.Tls))
-            .Apply((cluster, nodeId, listen, peers, tls) => new ResolvedRaftOptions(
-                new TcpTransportOptions(cluster, nodeId, listen, options.Transport)
+        var (cluster, nodeId) = (ParseCluster(options), ResolveNodeId(options, hostName));
+        var (listen, peers, tls) = (OptionParsing.ParseListenEndPoint(options.Listen), ParsePeers(options), LoadTls(options.Tls));
+        var unreadable = Seq(cluster.FailToSeq(), nodeId.FailToSeq(), listen.FailToSeq(), peers.FailToSeq(), tls.FailToSeq()).Flatten();
+        var resolved = unreadable.IsEmpty
+            ? Success<string, ResolvedRaftOptions>(new(
+                new TcpTransportOptions((ClusterName)cluster, (NodeId)nodeId, (IPEndPoint)listen, options.Transport)
                 {
-                    Peers          = peers.AsEnumerable().ToDictionary(),
-                    Tls            = tls.Case as TlsOptions,
+                    Peers          = ((NodeEndPoints)peers).AsEnumerable().ToDictionary(),
+                    Tls            = ((Option<TlsOptions>)tls).Case as TlsOptions,
                     AllowPlaintext = options.AllowPlaintext,
                 },
-                options.Join ? None : Some(ClusterConfiguration.OfNodes(toSeq(peers.Keys))),
-                protocol));
-        var problems = resolved.Match(valid => valid.Problems, failures => failures + protocol.FindProblems())
-            + HostingOptionsValidation.FindProblems(options);
+                options.Join ? None : Some(ClusterConfiguration.OfNodes(toSeq(((NodeEndPoints)peers).Keys))),
+                protocol))
+            : Fail<string, ResolvedRaftOptions>(unreadable);
+
+        var problems = resolved.Match(valid => valid.Problems, failures => failures.ConcatStrict(protocol.FindProblems()))
+            .ConcatStrict(HostingOptionsValidation.FindProblems(options));
         return problems.IsEmpty ? resolved : Fail<string, ResolvedRaftOptions>(problems.Strict());
     }
 
@@ -61,13 +65,17 @@ internal sealed record ResolvedRaftOptions(
             return Fail<string, NodeEndPoints>(
                 $"{nameof(options.Peers)} is empty: it must have the address of every node, including this one");
 
-        return toSeq(options.Peers).Fold(Success<string, NodeEndPoints>([]), (parsed, peer) =>
-            (parsed, OptionParsing.ParseId(peer.Key), OptionParsing.ParseAddress($"{nameof(options.Peers)}:{peer.Key}", peer.Value))
-            .Apply((addresses, id, address) => (Addresses: addresses, Id: id, Address: address))
-            .Bind(next => next.Addresses.ContainsKey(next.Id)
-                ? Fail<string, NodeEndPoints>(
-                    $"{nameof(options.Peers)} has {next.Id} twice, also as '{peer.Key}'")
-                : Success<string, NodeEndPoints>(next.Addresses.Add(next.Id, next.Address))));
+        var (addresses, problems) = (NodeEndPoints.Empty, Seq<string>());
+        foreach (var (key, text) in options.Peers)
+        {
+            var (id, address) = (OptionParsing.ParseId(key), OptionParsing.ParseAddress($"{nameof(options.Peers)}:{key}", text));
+            if ((id.Case, address.Case) is not (NodeId node, EndPoint endPoint))
+                problems = problems.ConcatStrict(id.FailToSeq()).ConcatStrict(address.FailToSeq());
+            else if (addresses.ContainsKey(node)) problems = problems.Add($"{nameof(options.Peers)} has {node} twice, also as '{key}'");
+            else addresses = addresses.Add(node, endPoint);
+        }
+
+        return problems.IsEmpty ? Success<string, NodeEndPoints>(addresses) : Fail<string, NodeEndPoints>(problems);
     }
 
     private static Validation<string, Option<TlsOptions>> LoadTls(TlsOptions? tls) =>

@@ -11,6 +11,8 @@ namespace RxRaft.Hosting;
 /// <summary>
 /// Binds a configuration section to options, and detects mistakes that the .NET binder ignores or misinterprets.
 /// </summary>
+/// <remarks>The SDK's generator for binding is no alternative: it leaves a property with <c>init</c> at its default.</remarks>
+[UnconditionalSuppressMessage("AOT", "IL3050", Justification = Trimming.KeptMembers)]
 [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = Trimming.KeptMembers)]
 [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Trimming.KeptMembers)]
 internal static class StrictOptionsBinder
@@ -32,11 +34,12 @@ internal static class StrictOptionsBinder
             .Strict();
 
         var settings = Select(section, IsProtocolOption);
-        var others = Select(section, name => !IsProtocolOption(name) && !IsProtocolSection(name));
+        var others = Select(section, name => !IsProtocolOption(name) && !IsProtocolSection(name) && !Is(name, nameof(options.Peers)));
         var isStrict = options.BindingProblems.IsEmpty;
         options.Protocol = DeriveTimeouts(settings, options.Protocol);
         settings.Bind(options.Protocol, binder => binder.ErrorOnUnknownConfiguration = isStrict);
         others.Bind(options, binder => binder.ErrorOnUnknownConfiguration = isStrict);
+        foreach (var peer in GetEntries(section, nameof(options.Peers))) options.Peers[peer.Key] = peer.Value!;
     }
 
     /// <summary>Binds the section, or stores its problems in <see cref="RaftClientOptions.BindingProblems"/>.</summary>
@@ -44,10 +47,19 @@ internal static class StrictOptionsBinder
     public static void Bind(IConfiguration section, RaftClientOptions options)
     {
         options.BindingProblems = FindProblems(section, typeof(RaftClientOptions), path: "");
-        if (options.BindingProblems.IsEmpty) Select(section, _ => true).Bind(options, binder => binder.ErrorOnUnknownConfiguration = true);
+        if (!options.BindingProblems.IsEmpty) return;
+
+        Select(section, name => !Is(name, nameof(options.Addresses))).Bind(options, binder => binder.ErrorOnUnknownConfiguration = true);
+        options.Addresses = [.. options.Addresses ?? [], .. GetEntries(section, nameof(options.Addresses)).Select(entry => entry.Value!)];
     }
 
-    private static bool IsProtocolSection(string name) => name.Equals(nameof(RaftOptions.Protocol), StringComparison.OrdinalIgnoreCase);
+    /// <remarks>In a native program, the .NET binder cannot fill a collection.</remarks>
+    private static IEnumerable<IConfigurationSection> GetEntries(IConfiguration section, string collection) =>
+        section.GetSection(collection).GetChildren().Where(entry => entry.Value is not null);
+
+    private static bool Is(string name, string option) => name.Equals(option, StringComparison.OrdinalIgnoreCase);
+
+    private static bool IsProtocolSection(string name) => Is(name, nameof(RaftOptions.Protocol));
 
     private static bool IsProtocolOption(string name) => typeof(ProtocolOptions).GetProperty(name, PropertyLookup) is { CanWrite: true };
 
@@ -92,6 +104,8 @@ internal static class StrictOptionsBinder
         if (option.PropertyType == typeof(X509Certificate2) || option.PropertyType == typeof(X509Certificate2Collection))
             return Seq1($"{path} can be set only in code: use CertificatePath, PrivateKeyPath and CertificateAuthorityPath");
         if (option.PropertyType == typeof(IList<string>)) return FindListProblems(child, path);
+        if (option.PropertyType == typeof(Dictionary<string, string>) && child.Value is { Length: > 0 })
+            return Seq1($"{path} is '{child.Value}': it must have an entry for each node, such as {path}:1");
 
         return (Nullable.GetUnderlyingType(option.PropertyType) ?? option.PropertyType) == typeof(TimeSpan) && IsNumberOnly(child.Value)
             ? Seq1($"{path} is '{child.Value}', which would mean days: write 150 ms as 00:00:00.150")

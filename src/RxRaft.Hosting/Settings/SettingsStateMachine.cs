@@ -6,7 +6,8 @@ using SettingValues = System.Collections.Immutable.ImmutableSortedDictionary<str
 namespace RxRaft.Hosting;
 
 /// <summary>A replicated dictionary with compare-and-set, and a bounded history.</summary>
-internal sealed class SettingsStateMachine : JsonStateMachine<SettingsState, SettingsCommand, SettingsResult>
+internal sealed class SettingsStateMachine()
+    : JsonStateMachine<SettingsState, SettingsCommand, SettingsResult>(SettingsJson.Default.Options)
 {
     /// <summary>All values fit into one command, and with the history into one frame, even if JSON escapes every character.</summary>
     public const int MaxTotalLength = 128 << 10, MaxHistoryLength = 256 << 10;

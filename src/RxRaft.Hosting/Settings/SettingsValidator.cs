@@ -76,6 +76,7 @@ internal sealed class SettingsValidator(IServiceProvider services, IServiceColle
     }
 
     [UnconditionalSuppressMessage("Trimming", "IL2071", Justification = "AddOptions keeps the constructor of each type of options")]
+    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Options are classes, which share their native code")]
     private static Type GetFactoryType(Type options) => typeof(IOptionsFactory<>).MakeGenericType(options);
 
     private Binding Bind(BoundOptions options, SettingValues values)

@@ -23,7 +23,8 @@ internal sealed record WorkerTable(LeaseTable Leases, ImmutableSortedDictionary<
 
 /// <summary>Groups of workers, each of which divides its partitions among its live members.</summary>
 internal sealed class WorkerStateMachine(int maxMembers = 2_000, int maxGroups = 1_000)
-    : JsonStateMachine<WorkerTable, WorkerCommand, WorkerResult>, ILeaseStateMachine<WorkerTable, WorkerCommand, WorkerResult>
+    : JsonStateMachine<WorkerTable, WorkerCommand, WorkerResult>(WorkerJson.Default.Options),
+        ILeaseStateMachine<WorkerTable, WorkerCommand, WorkerResult>
 {
     /// <summary>With these limits, all members of a group fit into one frame, even if JSON escapes every character.</summary>
     private const int MaxTextBytes = 256, MaxPartitions = 4_096;

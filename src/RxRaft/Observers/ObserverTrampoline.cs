@@ -61,21 +61,18 @@ internal sealed class ObserverTrampoline : ObserverScheduler
         public DateTimeOffset Now => inner.Now;
 
         public IDisposable Schedule<TState>(TState state, Func<IScheduler, TState, IDisposable> action) =>
-            inner.Schedule((this, state, action), Invoke);
+            inner.Schedule(state, Wrap(action));
 
         public IDisposable Schedule<TState>(TState state, TimeSpan dueTime, Func<IScheduler, TState, IDisposable> action) =>
-            inner.Schedule((this, state, action), dueTime, Invoke);
+            inner.Schedule(state, dueTime, Wrap(action));
 
         public IDisposable Schedule<TState>(TState state, DateTimeOffset dueTime, Func<IScheduler, TState, IDisposable> action) =>
-            inner.Schedule((this, state, action), dueTime, Invoke);
+            inner.Schedule(state, dueTime, Wrap(action));
 
-        private static IDisposable Invoke<TState>(
-            IScheduler _, (NodeScheduler Scheduler, TState State, Func<IScheduler, TState, IDisposable> Action) work)
+        private Func<IScheduler, TState, IDisposable> Wrap<TState>(Func<IScheduler, TState, IDisposable> action) => (_, state) =>
         {
-            using var scope = work.Scheduler.EnterNode();
-            return work.Action(work.Scheduler, work.State);
-        }
-
-        private NodeScope EnterNode() => observers.EnterNode();
+            using var scope = observers.EnterNode();
+            return action(this, state);
+        };
     }
 }

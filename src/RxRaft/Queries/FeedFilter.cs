@@ -32,9 +32,12 @@ public sealed class FeedFilter<TState, TCommand, TResult, TArgument> : RaftQuery
     }
 
     /// <summary>Converts the argument. By default JSON.</summary>
-    public ISerializer<TArgument> ArgumentSerializer { get; init; } = new SystemTextJsonSerializer<TArgument>();
+    public ISerializer<TArgument> ArgumentSerializer { get; init; } =
+        new SystemTextJsonSerializer<TArgument>(FallbackContracts.QueryOptions);
 
     internal override Type StateType => typeof(TState);
+
+    internal override void RequireContracts() => RequireContract(ArgumentSerializer);
 
     BoundFilter<TState, TCommand, TResult> IFeedFilter<TState, TCommand, TResult>.Bind(ReadOnlyMemory<byte> argument)
     {

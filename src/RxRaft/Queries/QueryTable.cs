@@ -13,7 +13,7 @@ internal sealed class QueryTable<TState, TCommand, TResult>(NodeId node)
     public IEnumerable<RaftQuery> Offered => offered?.Values ?? Enumerable.Empty<RaftQuery>();
 
     /// <summary>Accepts only these queries and filters from now on.</summary>
-    /// <exception cref="ArgumentException">Two have one name, or one is for other types.</exception>
+    /// <exception cref="ArgumentException">Two have one name, or one is for other types or lacks a JSON contract.</exception>
     public void Offer(IEnumerable<RaftQuery> queries)
     {
         var byName = new Dictionary<string, RaftQuery>();
@@ -23,6 +23,7 @@ internal sealed class QueryTable<TState, TCommand, TResult>(NodeId node)
                 throw new ArgumentException($"The query '{query.Name}' reads a {query.StateType}, but the state is a {typeof(TState)}");
             if (query is IFeedFilter and not IFeedFilter<TState, TCommand, TResult>)
                 throw new ArgumentException($"The filter '{query.Name}' is for other types than those of the state machine");
+            query.RequireContracts();
             if (!byName.TryAdd(query.Name, query)) throw new ArgumentException($"Two queries have the name '{query.Name}': rename one");
         }
 

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Text.Json;
 
 namespace RxRaft;
 
@@ -16,6 +17,19 @@ public abstract class RaftQuery
     public string Name { get; }
 
     internal abstract Type StateType { get; }
+
+    /// <exception cref="ArgumentException">The argument or the result has no JSON contract.</exception>
+    internal abstract void RequireContracts();
+
+    private protected void RequireContract<T>(ISerializer<T> serializer)
+    {
+        if (JsonSerializer.IsReflectionEnabledByDefault) return;
+
+        if (serializer is SystemTextJsonSerializer<T> json && !json.Options.TryGetTypeInfo(typeof(T), out _))
+            throw new ArgumentException(
+                $"The query '{Name}' lacks a JSON contract: {TypeNotKeptException.DescribeListing(typeof(T))} "
+                + "that is not private, and sets neither UseStringEnumConverter nor GenerationMode.Serialization");
+    }
 
     /// <summary>Returns a number of a state that grows whenever a result may change. Without it, that is assumed of every entry.</summary>
     internal Func<object?, long>? GetRevision { get; init; }
@@ -50,12 +64,19 @@ public class RaftQuery<TState, TArgument, TResult> : RaftQuery
     }
 
     /// <summary>Converts the argument. By default JSON.</summary>
-    public ISerializer<TArgument> ArgumentSerializer { get; init; } = new SystemTextJsonSerializer<TArgument>();
+    public ISerializer<TArgument> ArgumentSerializer { get; init; } =
+        new SystemTextJsonSerializer<TArgument>(FallbackContracts.QueryOptions);
 
     /// <summary>Converts the result. By default JSON.</summary>
-    public ISerializer<TResult> ResultSerializer { get; init; } = new SystemTextJsonSerializer<TResult>();
+    public ISerializer<TResult> ResultSerializer { get; init; } = new SystemTextJsonSerializer<TResult>(FallbackContracts.QueryOptions);
 
     internal override Type StateType => typeof(TState);
+
+    internal override void RequireContracts()
+    {
+        RequireContract(ArgumentSerializer);
+        RequireContract(ResultSerializer);
+    }
 
     /// <summary>Finds the only object on which a result depends. A new revision then wakes no observer whose object is the same.</summary>
     /// <remarks>It must be quick, must not throw, and must never return to an earlier object.</remarks>

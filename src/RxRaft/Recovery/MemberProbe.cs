@@ -50,7 +50,7 @@ internal static class MemberProbe
             targets.Select(target => ProbeAsync(target.Node, target.Address, options, advice, cancellationToken))).ConfigureAwait(false);
         return toSeq(members).Filter(node => !targets.Any(target => target.Node == node))
             .Map(node => $"{node} was not probed, because its address is unknown: make sure that it does not run")
-            .Concat(warnings.OfType<string>()).Strict();
+            .ConcatStrict(toSeq(warnings.OfType<string>()));
     }
 
     private static async Task<string?> ProbeAsync(

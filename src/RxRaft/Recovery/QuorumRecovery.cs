@@ -22,9 +22,9 @@ internal static class QuorumRecovery
 
         var remote    = toSeq(options.Survivors).Map(node =>
             new SurvivorLog(new(node.Node), new(new Term(node.LastTerm), new LogIndex(node.LastIndex)), CanVote: true));
-        var survivors = own.Cons(others).Map(storage => Summarize(storage, own.Log.Configuration)).Concat(remote).Strict();
+        var survivors = own.Cons(others).Map(storage => Summarize(storage, own.Log.Configuration)).ConcatStrict(remote);
         var lost      = toSeq(options.Lost.Distinct()).Map(id => new NodeId(id)).Strict();
-        var named     = survivors.Map(survivor => survivor.Id).Concat(lost).Strict();
+        var named     = survivors.Map(survivor => survivor.Id).ConcatStrict(lost);
         RequireDistinct(own, named);
         RequireLostQuorum(own.Log.Configuration, survivors);
         var probeWarnings = await MemberProbe.RequireSilenceAsync(own, options, cancellationToken).ConfigureAwait(false);
@@ -97,10 +97,12 @@ internal static class QuorumRecovery
     private static Seq<string> FindWarnings(StoppedStorage own, Seq<SurvivorLog> otherSurvivors, Seq<NodeId> named) =>
         toSeq(own.Log.Configuration.Members).Filter(node => !named.Contains(node))
             .Map(learner => $"The learner {learner} was not named as a survivor: its log may be later than that of {own.Node}")
-            .Concat(otherSurvivors.Map(other => $"{other.Id} still belongs to the old cluster: empty its directory before you start it"))
-            .Concat(RestoredStorage.IsOldCopy(own.State, own.Node)
+            .ConcatStrict(otherSurvivors.Map(other =>
+                $"{other.Id} still belongs to the old cluster: empty its directory before you start it"))
+            .ConcatStrict(RestoredStorage.IsOldCopy(own.State, own.Node)
                 ? Seq1($"{own.Directory} is an old copy: the writes since that copy are lost") : Seq<string>())
-            .Concat(Optional(own.Contents.Damage).Map(damage => $"{damage.Message}. The snapshot covers that part, so nothing is lost"));
+            .ConcatStrict(Optional(own.Contents.Damage).Map(damage =>
+                $"{damage.Message}. The snapshot covers that part, so nothing is lost"));
 
     /// <summary>Creates one change, because that is atomic. It rewrites the entries from the first configuration on, or all.</summary>
     private static Effect.Persist CreateChange(PersistentState state, bool rewritesAll)

@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -8,7 +7,6 @@ using Google.Protobuf;
 namespace RxRaft;
 
 /// <summary>Converts a client's values to and from the messages of client.proto.</summary>
-[UnconditionalSuppressMessage("Trimming", "IL2026", Justification = Trimming.OwnResolver)]
 internal static class SerializerExtensions
 {
     private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> TolerantOptions = [];
@@ -38,7 +36,7 @@ internal static class SerializerExtensions
     /// <remarks>A node must refuse them, because its state would differ from that of its peers. A client replicates nothing.</remarks>
     public static T ReadAnswer<T>(this ISerializer<T> serializer, ReadOnlyMemory<byte> bytes) =>
         serializer is SystemTextJsonSerializer<T> json
-            ? JsonSerializer.Deserialize<T>(bytes.Span, TolerantOptions.GetValue(json.Options, CreateTolerantCopy))!
+            ? JsonSerializer.Deserialize(bytes.Span, TolerantOptions.GetValue(json.Options, CreateTolerantCopy).GetContract<T>())!
             : serializer.Deserialize(bytes);
 
     private static JsonSerializerOptions CreateTolerantCopy(JsonSerializerOptions options) => new(options)

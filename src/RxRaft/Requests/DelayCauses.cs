@@ -8,7 +8,7 @@ internal static class DelayCauses
     /// <param name="timeWithoutLeader">The time since the node last was the leader, or received a message from one.</param>
     public static string Describe(NodeState state, TimeSpan timeWithoutLeader) => string.Join("; ",
         (state.LeaderId.Case is NodeId leader ? DescribeWithLeader(state, leader) : DescribeWithoutLeader(state, timeWithoutLeader))
-            .Cons(state.Alarms.Map(alarm => alarm.DescribeForClients()) + DescribePendingParts(state)));
+            .Cons(state.Alarms.Map(alarm => alarm.DescribeForClients()).ConcatStrict(DescribePendingParts(state))));
 
     /// <summary>Says why commands fail or wait although the node has a leader; null if it knows no cause that lasts.</summary>
     /// <remarks>The texts are constants, because this runs for each state.</remarks>

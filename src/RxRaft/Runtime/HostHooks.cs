@@ -15,6 +15,9 @@ internal sealed record HostHooks(INodeTelemetry Telemetry, Func<Task> Stop)
     /// <summary>See <see cref="LeaderWorkServices.LogFailure"/>. If it is null, failures go to standard error.</summary>
     public Action<string, Term, Exception, bool>? LogWorkFailure { get; init; }
 
+    /// <summary>Logs that a check cannot run in this program. If it is null, that goes to standard error.</summary>
+    public Action<string>? LogMissingCheck { get; init; }
+
     /// <summary>The outboxes for which the application has handlers.</summary>
     public HandledOutbox[] Outboxes { get; init; } = [];
 }

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Text;
 
 namespace RxRaft;
@@ -28,5 +29,6 @@ internal sealed class ChangeEncoder<TResult>(ISerializer<TResult> serializer, in
         }
     }
 
+    [method: DynamicDependency(DynamicallyAccessedMemberTypes.NonPublicFields, typeof(ChangeEncoder<>.Encoded))]  // to measure it natively
     private sealed record Encoded(byte[] Bytes, bool IsLost);
 }

@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 
 namespace RxRaft;
@@ -61,6 +62,8 @@ internal sealed class KeyMemory<TResult>(long maxBytes, KeyLimit limit)
         int GetCapacity() => (int)Math.Clamp((double)maxBytes / bytes * keys.Count, 1, int.MaxValue);
     }
 
+    [DynamicDependency(DynamicallyAccessedMemberTypes.NonPublicFields, typeof(RequestOutcome<>.Failed))]
+    [DynamicDependency(DynamicallyAccessedMemberTypes.NonPublicFields, typeof(RequestOutcome<>.ResultLost))]
     private int Measure(RequestOutcome<TResult> outcome)
     {
         if (outcome is not RequestOutcome<TResult>.Applied(var result))

@@ -39,7 +39,7 @@ internal sealed class ReplayCheck(
         {
             var first = Apply(entries.Slice(0, count));
             var rest = Apply(entries.Slice(count, entries.Count - count));
-            return (rest.Progress, first.FailedCommands + rest.FailedCommands, rest.StatesToCheck ?? first.StatesToCheck);
+            return (rest.Progress, first.FailedCommands.ConcatStrict(rest.FailedCommands), rest.StatesToCheck ?? first.StatesToCheck);
         }
 
         var result = replica.Apply(entries);

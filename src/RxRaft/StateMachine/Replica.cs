@@ -50,7 +50,7 @@ internal sealed class Replica(PendingRequests requests, params IEntryApplier[] a
 
         Seq<Input> failedCommands = [];
         foreach (var machine in active)
-            if (machine.EndBatch() is { IsEmpty: false } failed) failedCommands += failed;
+            if (machine.EndBatch() is { IsEmpty: false } failed) failedCommands = failedCommands.ConcatStrict(failed);
         return (stopped ?? (Input)new Input.Applied(LastApplied), failedCommands, statesToCheck);
     }
 

@@ -12,10 +12,19 @@ internal static class StateMachineValidation
     /// <exception cref="ArgumentException">One has failed; the message says what to change.</exception>
     public static void RequireValid<TState, TCommand, TResult>(this IStateMachine<TState, TCommand, TResult> stateMachine)
     {
-        stateMachine.RequireImmutableTypes();
-        stateMachine.RequireSerializableState();
-        stateMachine.RequireConstantInitialState();
-        stateMachine.RequireValidFeatureLevels();
+        try
+        {
+            if (KeptTypes.IsNative) stateMachine.InspectAllTypes();
+            stateMachine.RequireImmutableTypes();
+            stateMachine.RequireSerializableState();
+            stateMachine.RequireConstantInitialState();
+            stateMachine.RequireValidFeatureLevels();
+        }
+        catch (TypeNotKeptException failure)
+        {
+            throw new ArgumentException(
+                $"{stateMachine.GetType().Name} cannot be checked. {failure.Message}", nameof(stateMachine), failure);
+        }
     }
 
     /// <remarks>Commands may be mutable, because <c>Apply</c> gets a copy of its own from the log.</remarks>
@@ -84,6 +93,19 @@ internal static class StateMachineValidation
         var (min, max) = (stateMachine.MinFeatureLevel, stateMachine.MaxFeatureLevel);
         if (min < 1 || min > max)
             throw new ArgumentException($"MinFeatureLevel is {min}: it must be from 1 to MaxFeatureLevel, {max}", nameof(stateMachine));
+    }
+
+    /// <summary>Finds a type that is not kept now, and not when the first value has it.</summary>
+    private static void InspectAllTypes<TState, TCommand, TResult>(this IStateMachine<TState, TCommand, TResult> machine)
+    {
+        var compared = machine.GetComparedValue(machine.InitialState)?.GetType() ?? typeof(TState);
+        Type[] roots = [typeof(TState), typeof(TCommand), typeof(TResult), compared];
+        var types = roots.SelectMany(SchemaDigest.FindTypes).ToList();
+        if (ImplicitTypeClasses.FindProblems(types, machine.GetType().Assembly).FirstOrDefault() is { } problem)
+            throw new ArgumentException(problem);
+
+        var members = types.SelectMany(type => ValueShape.For(type).Members);
+        foreach (var member in members) _ = ValueShape.For(member.Type);        // the schema ends at the structs of a library
     }
 
     /// <summary>A command may derive from a class without any attribute, or be declared in the assembly of the state machine.</summary>

@@ -1,15 +1,22 @@
+using System.Collections;
 using System.Collections.Generic;
+using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
 using System.Linq;
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using System.Text.Json;
 
 namespace RxRaft;
 
 /// <summary>Adds up the managed memory of all objects that a value reaches, without the padding between fields. Not thread-safe.</summary>
-/// <remarks>It reads only fields, so it runs no code of the application.</remarks>
+/// <remarks>
+/// It reads only fields, so it runs no code of the application. A native program does not see the fields of
+/// collections, so there it enumerates them, and estimates their nodes.
+/// </remarks>
 internal sealed class ObjectSizes
 {
-    private const int HeaderBytes = 16, LengthBytes = 8;
+    private const int HeaderBytes = 16, LengthBytes = 8, NodeBytes = 40;
 
     /// <summary>Within its first bytes, a value may count an object twice. To remember objects costs more than to measure them.</summary>
     private const int UntrackedBytes = 4 << 10;
@@ -61,18 +68,56 @@ internal sealed class ObjectSizes
             foreach (var (field, _) in layout.References) found.Enqueue(field.GetValue(member));
             if (member is Array array && layout.CanRefer)
                 foreach (var element in array.Cast<object?>().Take(MaxMembers / 8)) found.Enqueue(element);
+            if (layout.IsEnumerated)
+                foreach (var item in ReadItems(member).Take(MaxMembers / 8)) found.Enqueue(item);
         }
     }
 
     private static Layout GetLayout(Type type) => Layouts.GetValue(type, CreateLayout);
 
+    [DynamicDependency(DynamicallyAccessedMemberTypes.NonPublicFields, typeof(ImmutableArray<>))]
+    [DynamicDependency(DynamicallyAccessedMemberTypes.NonPublicFields, typeof(ArraySegment<>))]
+    [DynamicDependency(DynamicallyAccessedMemberTypes.NonPublicFields, typeof(List<>))]
+    [DynamicDependency(DynamicallyAccessedMemberTypes.NonPublicFields, typeof(JsonDocument))]
     private static Layout CreateLayout(Type type)
     {
         if (type.GetElementType() is { } element) return new(GetSlotBytes(element), [], CanRefer(element), element.IsValueType);
 
+        if (KeptTypes.IsNative && HasHiddenItems(type))
+            return new(IntPtr.Size, [], CanRefer: true, HasInlineElements: false) { IsEnumerated = true };
+
         var fields = DataMember.GetFields(type);
         var references = fields.Where(field => CanRefer(field.FieldType)).Select(field => (field, field.FieldType.IsValueType)).ToArray();
         return new(fields.Sum(field => GetSlotBytes(field.FieldType)), references, references.Length > 0, HasInlineElements: false);
+    }
+
+    private static bool HasHiddenItems(Type? type) => type is not null && type != typeof(string) && type.IsAssignableTo(typeof(IEnumerable))
+        && !ValueShape.IsOneOf(type, typeof(ImmutableArray<>), typeof(ArraySegment<>), typeof(List<>))
+        && !type.IsAssignableTo(typeof(IEnumerator))        // a query or an iterator would run the application's code
+        && (CollectionKind.IsOfLibrary(type) || HasHiddenItems(type.BaseType));
+
+    /// <summary>Ends at an exception: a lazy sequence may fail, and a cache may change meanwhile.</summary>
+    private static IEnumerable<object?> ReadItems(object collection)
+    {
+        IEnumerator? items = null;
+        while (TryReadNext(out var item)) yield return item;
+
+        bool TryReadNext(out object? item)
+        {
+            item = null;
+            try
+            {
+                items ??= ((IEnumerable)collection).GetEnumerator();
+                if (!items.MoveNext()) return false;
+
+                item = items.Current;
+                return true;
+            }
+            catch (Exception)
+            {
+                return false;
+            }
+        }
     }
 
     private static int GetSlotBytes(Type type) => type.IsValueType ? RuntimeHelpers.SizeOf(type.TypeHandle) : IntPtr.Size;
@@ -107,6 +152,7 @@ internal sealed class ObjectSizes
     private void AddReferences(object value, Layout layout, long limit)
     {
         foreach (var (field, isInline) in layout.References) Add(field.GetValue(value), isInline);
+        if (layout.IsEnumerated) AddItems(value, limit);
         if (value is not Array array) return;
 
         foreach (var element in array)
@@ -117,9 +163,25 @@ internal sealed class ObjectSizes
         }
     }
 
+    private void AddItems(object collection, long limit)
+    {
+        var nodeBytes = CopySize.IsArray(collection.GetType()) ? 0 : NodeBytes;
+        foreach (var item in ReadItems(collection))
+        {
+            if (total >= limit) return;
+
+            total += nodeBytes + GetSlotBytes(item?.GetType() ?? typeof(object));
+            Add(item, isInline: item is ValueType);
+        }
+    }
+
     /// <param name="Bytes">The size of all fields, or of one element of an array.</param>
     /// <param name="References">The fields that can lead to other objects.</param>
     /// <param name="CanRefer">Whether a field or an element can.</param>
     /// <param name="HasInlineElements">Whether it is an array of structs.</param>
-    private sealed record Layout(int Bytes, (FieldInfo Field, bool IsInline)[] References, bool CanRefer, bool HasInlineElements);
+    private sealed record Layout(int Bytes, (FieldInfo Field, bool IsInline)[] References, bool CanRefer, bool HasInlineElements)
+    {
+        /// <summary>Whether it is a collection whose items no visible field leads to.</summary>
+        public bool IsEnumerated { get; init; }
+    }
 }

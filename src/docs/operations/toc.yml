@@ -6,6 +6,8 @@
   href: troubleshooting.md
 - name: Deploying a cluster
   href: deploying.md
+- name: Native AOT
+  href: native.md
 - name: TLS and certificates
   href: tls.md
 - name: Rolling restarts and upgrades

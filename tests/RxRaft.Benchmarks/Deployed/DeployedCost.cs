@@ -5,16 +5,16 @@ using static RxRaft.Benchmarks.CommandOptions;
 
 namespace RxRaft.Benchmarks.Deployed;
 
-/// <summary>What three processes with TLS cost at fixed rates: RxRaft, its floor, and etcd, in turns.</summary>
+/// <summary>What three processes with TLS cost at fixed rates: RxRaft, also native, its floor, and etcd, in turns.</summary>
 internal sealed class DeployedCost
 {
     public static readonly Cli.Option<string> BaselineOption =
         CreateText("--baseline", "The program RxRaft.Benchmarks.Deployed of another build, to compare with.");
 
-    private const string Ours = "RxRaft", Floor = "floor", Etcd = "etcd";
+    private const string Ours = "RxRaft", Native = "native", Floor = "floor", Etcd = "etcd";
     private const string ReadyToRun = "ReadyToRun", Host = "host", Baseline = "baseline";
 
-    private static readonly string[] Systems = [Ours, Floor, Etcd];
+    private static readonly string[] Systems = [Ours, Native, Floor, Etcd];
 
     private static readonly Row Start = new("start to first write: processor ms", "start", sample => sample.ProcessorMs);
     private static readonly Row Idle = new("idle: processor ms per second", "idle", GetLoad);
@@ -38,7 +38,7 @@ internal sealed class DeployedCost
     private readonly List<(string System, CostSample Sample)> samples = [];
 
     /// <summary>The rows for the README.</summary>
-    public string Summary => FormatTable([Idle, Slow, Fast, Latency, Start, Memory], [Ours, Etcd]);
+    public string Summary => FormatTable([Idle, Slow, Fast, Latency, Start, Memory], [Ours, Native, Etcd]);
 
     public string Table => FormatTable(Rows, Systems)
         + $"\n\nPublished with ReadyToRun, as the template is, the start needs {Format(ReadyToRun, Start)} ms. "
@@ -70,6 +70,7 @@ internal sealed class DeployedCost
         await Programs.Create("etcd", "--version").RunAsync(package: "etcd-server");
         using var plain = await DeployedDriver.PublishAsync(isReadyToRun: false);
         using var published = await DeployedDriver.PublishAsync(isReadyToRun: true);
+        await plain.AddNativeServerAsync();
         var cost = new DeployedCost();
         for (var turn = 0; turn < turns; turn++)
         {
@@ -77,6 +78,7 @@ internal sealed class DeployedCost
             await cost.AddAsync(ReadyToRun, published.Program, "rxraft", []);
             if (baseline is not null) await cost.AddAsync(Baseline, baseline, "rxraft", ListLoads(restSeconds: 20));
             await cost.AddAsync(Ours, plain.Program, "rxraft", ListLoads(restSeconds: 20));
+            await cost.AddAsync(Native, plain.Program, "native", ListLoads(restSeconds: 2));
             await cost.AddAsync(Floor, plain.Program, "floor", ListLoads(restSeconds: 2));
             await cost.AddAsync(Etcd, plain.Program, "etcd", ListLoads(restSeconds: 2));
         }

@@ -21,13 +21,13 @@ internal sealed class DeployedDriver : IDisposable
         if (!OperatingSystem.IsLinux()) throw new UsageException("This benchmark reads /proc, so it needs Linux");
         if (!Directory.Exists($"tests/{Project}")) throw new UsageException("Run this benchmark in the root of the repository");
 
-        // Without a pinned SDK, the restore for this platform leaves the lock files alone.
         var driver = new DeployedDriver();
-        await Programs.Dotnet(
-            "publish", $"tests/{Project}", "--output", Path.GetDirectoryName(driver.Program)!, "--artifacts-path", driver.folder,
-            $"-p:PublishReadyToRun={isReadyToRun}", "-p:PinnedSdkVersion=none", "-p:RunAnalyzers=false").RunAsync();
+        await driver.PublishAsync(Project, "published", $"-p:PublishReadyToRun={isReadyToRun}");
         return driver;
     }
+
+    /// <summary>Publishes the server of the system <c>native</c>. That takes minutes, and needs gcc or clang.</summary>
+    public Task AddNativeServerAsync() => PublishAsync("RxRaft.Benchmarks.Native", "published/native", "-p:PublishAot=true");
 
     /// <summary>Starts a new cluster, and returns the cost of its start and of each load.</summary>
     /// <param name="loads">Each is NAME:RATE:BYTES:SECONDS[:SUBSCRIBERS].</param>
@@ -38,4 +38,9 @@ internal sealed class DeployedDriver : IDisposable
     }
 
     public void Dispose() => Directory.Delete(folder, recursive: true);
+
+    /// <remarks>Without a pinned SDK, the restore for this platform leaves the lock files alone.</remarks>
+    private Task<string> PublishAsync(string project, string output, string option) => Programs.Dotnet(
+        "publish", $"tests/{project}", "--output", Path.Combine(folder, output), "--artifacts-path", folder, option,
+        "-p:PinnedSdkVersion=none", "-p:RunAnalyzers=false").RunAsync();
 }

@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using System.IO;
 using System.Linq;
 using System.Reactive.Linq;
 using System.Threading;
@@ -16,13 +17,15 @@ internal static class FailoverTime
     private static readonly Cli.Option<bool> OursOption = CreateFlag("--ours", "Without etcd and DotNext.");
     private static readonly Cli.Option<string> BaselineOption =
         CreateText("--baseline", "The assembly of another build of the key-value sample, to measure too.");
+    private static readonly Cli.Option<string> TemplatesOption =
+        CreateText("--templates", "Instead, the first fail-over of published services from the template: their programs, with commas.");
     private static readonly Cli.Option<int?> OthersEveryOption =
         CreateNumber<int>("--others-every", "The others take part in one of so many rounds (5).");
 
     public static Cli.Command CreateCommand() =>
         new Cli.Command("failover", "Time until the next write after kill -9 of the leader, compared with etcd and DotNext.")
         {
-            KillsOption, ElectionMsOption, OursOption, BaselineOption, OthersEveryOption,
+            KillsOption, ElectionMsOption, OursOption, BaselineOption, TemplatesOption, OthersEveryOption,
         }.RunsAsync(RunAsync);
 
     private static async Task RunAsync(Cli.ParseResult input)
@@ -39,6 +42,7 @@ internal static class FailoverTime
 
                 // The order alternates, because at the first kill the restarted processes are still compiling code.
                 foreach (var row in round % 2 == 0 ? due : Enumerable.Reverse(due)) row.Kills.Add(await MeasureAsync(row.Cluster));
+                foreach (var row in due.Where(row => row.Cluster is TemplateCluster)) row.Cluster.Clear();  // each kill is a first one
                 var times = due.Select(row => $"{row.Cluster.Name} {row.Kills[^1].FromClose:F0}");
                 Console.Error.WriteLine($"{round + 1,3}: {string.Join(", ", times)}");
             }
@@ -56,6 +60,13 @@ internal static class FailoverTime
     {
         var every = input.GetValue(OthersEveryOption) ?? 5;     // waiting for timeouts takes long
         var timeout = input.GetValue(ElectionMsOption) ?? 1000;
+        if (input.GetValue(TemplatesOption) is { } programs)
+        {
+            foreach (var program in programs.Split(','))
+                yield return new(new TemplateCluster(timeout, Path.GetFullPath(program)), timeout, Every: 1);
+            yield break;
+        }
+
         yield return new(new StoreCluster(timeout), timeout, Every: 1);
         if (input.GetValue(BaselineOption) is { } path) yield return new(new StoreCluster(timeout, path), timeout, every);
         if (input.GetValue(OursOption)) yield break;

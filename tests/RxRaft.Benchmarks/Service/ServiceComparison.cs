@@ -14,6 +14,8 @@ namespace RxRaft.Benchmarks;
 /// <remarks>Each turn of a side is a new process. Its lines have a name, a number of callers, and calls per second.</remarks>
 internal static class ServiceComparison
 {
+    private const string DotNextRow = "DotNext, the bank";
+
     private static readonly int[] Callers = [1, 64, 1_024];
 
     /// <summary>On two busy cores, .NET needs 10 to 15 s to optimize the code of a new process. Each row adds a little code.</summary>
@@ -70,8 +72,18 @@ internal static class ServiceComparison
             ["per second", "1 caller", "64", "1,024"],
             rows.Select(string[] (row) => [row.Key, .. Callers.Select(callers => $"{GetMedian(row, callers):N0}")])));
 
-        static double GetMedian(IEnumerable<string[]> row, int callers) =>
-            row.Where(fields => fields[1] == $"{callers}").Median(fields => double.Parse(fields[2], CultureInfo.InvariantCulture));
+        if (rows.FirstOrDefault(row => row.Key == DotNextRow) is { } dotNext)
+        {
+            var ranges = Callers
+                .Select(count => Enumerable.Zip(GetRates(rows.First(), count), GetRates(dotNext, count), (ours, theirs) => ours / theirs))
+                .Select(ratios => $"{ratios.Min():F1} to {ratios.Max():F1}");
+            Console.WriteLine($"\nIn the single runs, the bank was {string.Join(", ", ranges)} times as fast as DotNext's.");
+        }
+
+        static double GetMedian(IEnumerable<string[]> row, int callers) => GetRates(row, callers).Median(rate => rate);
+
+        static IEnumerable<double> GetRates(IEnumerable<string[]> row, int callers) =>
+            row.Where(fields => fields[1] == $"{callers}").Select(fields => double.Parse(fields[2], CultureInfo.InvariantCulture));
     }
 
     private static async Task RunRxRaftAsync(TimeSpan duration)
@@ -105,7 +117,7 @@ internal static class ServiceComparison
         using var stop = new CancellationTokenSource();
         await using var dotNext = await DotNextCluster.StartAsync();
         await CommitSample.CallAsync(DepositAsync, callers: 64, ProcessWarmUp);
-        await MeasureAsync("DotNext, the bank", DepositAsync, duration);
+        await MeasureAsync(DotNextRow, DepositAsync, duration);
 
         Task DepositAsync() => dotNext.CommitAsync(JsonSerializer.SerializeToUtf8Bytes(Deposit.Draw()), stop.Token);
     }

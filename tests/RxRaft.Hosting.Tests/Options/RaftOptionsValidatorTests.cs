@@ -57,6 +57,7 @@ public sealed class RaftOptionsValidatorTests
     [InlineData("MinElectionTimeout", "150", "MinElectionTimeout is '150', which would mean days: write 150 ms as 00:00:00.150")]
     [InlineData("HeartbeatInterval", "50", "HeartbeatInterval is '50', which would mean days: write 150 ms as 00:00:00.150")]
     [InlineData("Health:MaxWriteTime", "20", "Health:MaxWriteTime is '20', which would mean days")]
+    [InlineData("Peers", "localhost:7001", "Peers is 'localhost:7001': it must have an entry for each node, such as Peers:1")]
     [InlineData("Peers:3:Address", "127.0.0.1:7003", "Peers:3 has subsections, such as Address: it must be a single value")]
     [InlineData("Journal", "/journal", "'Raft:Journal'")]
     [InlineData("Limits", "5", "'Raft:Limits'")]

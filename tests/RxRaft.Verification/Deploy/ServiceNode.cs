@@ -43,6 +43,9 @@ internal sealed class ServiceNode(int id, string program, string directory) : ID
 
     public int Id => id;
 
+    /// <summary>A native build of the service, which the next process runs instead of the assembly.</summary>
+    public string? NativeProgram { get; set; }
+
     public int ProcessId => processes[^1].Id;
 
     public IPEndPoint RaftEndPoint { get; } = FreePorts.GetEndPoint();
@@ -118,9 +121,10 @@ internal sealed class ServiceNode(int id, string program, string directory) : ID
     {
         string[] arguments =
         [
-            program, $"--urls={client.BaseAddress}", "--shutdownTimeoutSeconds=4", $"--Token={Token}",
+            $"--urls={client.BaseAddress}", "--shutdownTimeoutSeconds=4", $"--Token={Token}",
             .. settings.Select(setting => $"--{setting}"),
         ];
-        processes.Add(new(Programs.Dotnet(arguments).WithWorkingDirectory(Path.GetDirectoryName(program)!)));
+        var command = NativeProgram is null ? Programs.Dotnet([program, .. arguments]) : Programs.Create(NativeProgram, arguments);
+        processes.Add(new(command.WithWorkingDirectory(Path.GetDirectoryName(program)!)));
     }
 }

@@ -10,7 +10,7 @@ namespace RxRaft.Verification;
 internal abstract class Drill : LedgerScenario
 {
     /// <summary>The exit codes of the tool.</summary>
-    protected const int Done = 0, Refused = 1, Unavailable = 3, NotAllowed = 4, Damaged = 5, NeedsAttention = 7;
+    protected const int Done = 0, Refused = 1, WrongArguments = 2, Unavailable = 3, NotAllowed = 4, Damaged = 5, NeedsAttention = 7;
 
     /// <summary>Long, because a busy computer may slow a process down very much.</summary>
     private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(4);
@@ -31,6 +31,9 @@ internal abstract class Drill : LedgerScenario
         : base(nodes, new(nodes, TimeSpan.FromMilliseconds(100), MaxWait), MaxWait) => (Site, expectedAlarms) = (site, []);
 
     protected DrillSite Site { get; }
+
+    /// <summary>The version of the ledger with which nodes start.</summary>
+    protected int Version { get; set; } = 1;
 
     /// <exception cref="DeployException">A step has failed.</exception>
     public async Task RunAsync()
@@ -57,7 +60,7 @@ internal abstract class Drill : LedgerScenario
 
     /// <summary>Starts the ledger. By default, all nodes are in its <c>Peers</c>.</summary>
     protected void Start(ServiceNode node, IEnumerable<ServiceNode>? peers = null) =>
-        node.Start(version: 1, peers ?? Nodes, peer => peer.RaftEndPoint, GetSettings(node));
+        node.Start(Version, peers ?? Nodes, peer => peer.RaftEndPoint, GetSettings(node));
 
     /// <summary>Starts nodes, and waits until they run.</summary>
     protected async Task StartAsync(params IEnumerable<ServiceNode> nodes)

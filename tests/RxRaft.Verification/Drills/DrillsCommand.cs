@@ -68,7 +68,7 @@ internal static class DrillsCommand
         return failed == 0 ? ExitCode.Success : ExitCode.Failure;
     }
 
-    private static async Task<bool> RunDrillAsync(string name, Func<DrillSite, Drill> create, DrillSite site)
+    public static async Task<bool> RunDrillAsync(string name, Func<DrillSite, Drill> create, DrillSite site)
     {
         Console.WriteLine($"== {name}");
         var elapsed = Stopwatch.StartNew();

@@ -24,7 +24,7 @@ internal static class LinearizableReads
                 {
                     ForwardedRequests = state.ForwardedRequests with
                     {
-                        QueuedReads = state.ForwardedRequests.QueuedReads.Concat(accepted).Strict(),
+                        QueuedReads = state.ForwardedRequests.QueuedReads.ConcatStrict(accepted),
                     },
                 })),
         Follower or PreCandidate or Candidate => state.Answer(requests, new RequestOutcome.NotLeader(state.LeaderId)),
@@ -106,14 +106,14 @@ internal static class LinearizableReads
     public static Transition AbandonReads(NodeState state, ForwardedRequests forwarded) =>
         state.Answer(
             forwarded.ActiveReads
-                .Concat(forwarded.QueuedReads)
-                .Concat(forwarded.ConfirmedReads.Bind(reads => reads.Requests)),
+                .ConcatStrict(forwarded.QueuedReads)
+                .ConcatStrict(forwarded.ConfirmedReads.Bind(reads => reads.Requests)),
             new RequestOutcome.NotLeader(state.LeaderId));
 
     /// <summary>Answers the pending reads of the leader's own clients when it has stepped down.</summary>
     public static Transition AbandonReads(NodeState state, LeaderRequests leaderRequests) =>
         state.Answer(
-            leaderRequests.Reads.Bind(reads => reads.Requests).Concat(leaderRequests.QueuedReads)
+            leaderRequests.Reads.Bind(reads => reads.Requests).ConcatStrict(leaderRequests.QueuedReads)
                 .Bind(read => read is ReadRequest.Local local ? Seq1(local.Request) : []),
             new RequestOutcome.NotLeader(state.LeaderId));
 
@@ -133,7 +133,7 @@ internal static class LinearizableReads
                        && state.CommitIndex >= leader.TermStartIndex;
         if (hasLease) return CompleteReads(state, state.CommitIndex, reads);
 
-        var leaderRequests = leader.Requests with { QueuedReads = leader.Requests.QueuedReads.Concat(reads).Strict() };
+        var leaderRequests = leader.Requests with { QueuedReads = leader.Requests.QueuedReads.ConcatStrict(reads) };
         return StartRoundForQueuedReads(state with { Role = leader with { Requests = leaderRequests } });
     }
 

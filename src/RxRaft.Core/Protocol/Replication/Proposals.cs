@@ -158,7 +158,7 @@ internal static class Proposals
         var (accepted, rejected) = SplitByLimits(state, from, proposals, transfer.HeldProposals.Count, transfer.HeldSize);
         var updated = transfer with
         {
-            HeldProposals = transfer.HeldProposals.Concat(accepted.Map(proposal => (from, proposal))).Strict(),
+            HeldProposals = transfer.HeldProposals.ConcatStrict(accepted.Map(proposal => (from, proposal))),
             HeldSize = transfer.HeldSize + accepted.Sum(proposal => (long)LogEntry.SizeOf(proposal.Payload)),
         };
         return ReportRejected(

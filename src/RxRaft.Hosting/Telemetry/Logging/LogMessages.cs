@@ -39,6 +39,9 @@ internal static partial class LogMessages
         + "and after a restart of all nodes the data is gone. Use this only for tests")]
     public static partial void InMemoryStorageUsed(this ILogger logger, NodeId node);
 
+    [LoggerMessage(19, LogLevel.Warning, "{Problem}")]
+    public static partial void CheckUnavailable(this ILogger logger, string problem);
+
     [LoggerMessage(45, LogLevel.Warning,
         "Cluster, Id, Listen and Peers are not set, and the environment is Development. So this process is the only node of the cluster "
         + "'{Cluster}', at {EndPoint}, with its data in {Storage}")]

@@ -33,7 +33,7 @@ internal sealed class NodeEventLogger(NodeId self, ILogger nodeLogger, ILogger t
     /// <summary>Logs a lost quorum when its description changes, and then once a minute.</summary>
     private void LogQuorumLoss(NodeState state, Reason.CampaignUndecided campaign)
     {
-        if (QuorumLoss.Describe(state, campaign.GrantedBy.Concat(campaign.RejectedBy).Add(self)).Case is not string text) return;
+        if (QuorumLoss.Describe(state, campaign.GrantedBy.ConcatStrict(campaign.RejectedBy).Add(self)).Case is not string text) return;
         if (text == loggedQuorumLoss.Text && state.Now < loggedQuorumLoss.At + TimeSpan.FromMinutes(1)) return;
 
         loggedQuorumLoss = (text, state.Now);

@@ -9,7 +9,7 @@ namespace RxRaft.Recording;
 
 /// <summary>Writes and reads a record, field by field, under the names of its properties. A field that is null is left out.</summary>
 /// <remarks>So these names and their order are part of the format: see <see cref="JournalRecordFormat.Version"/>.</remarks>
-[UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Trimming.KeptMembers)]
+[UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Trimming.GeneratedList)]
 internal sealed class RecordCodec : TreeCodec
 {
     private readonly ConstructorInfo constructor;
@@ -65,13 +65,12 @@ internal sealed class RecordCodec : TreeCodec
         fields.Select(field => (field.Name, field.PropertyType, field.GetValue(value)));
 
     /// <summary>Returns the properties that store a value, in the order of their declaration, and the inherited ones last.</summary>
-    /// <remarks>Reflection guarantees no order, but a digest must be the same in every process, also in a browser.</remarks>
+    /// <remarks>A digest must be the same in every process. Since .NET 7, reflection guarantees the order of the declarations.</remarks>
     private static PropertyInfo[] GetFields(Type type) =>
     [
         .. type.GetProperties(GetVisibility(type) | BindingFlags.Instance)
             .Where(property => property.CanWrite)
-            .OrderBy(property => property.DeclaringType != type)
-            .ThenBy(property => property.MetadataToken),
+            .OrderBy(property => property.DeclaringType != type),
     ];
 
     /// <summary>Simulations also vary the limits that users cannot set, and a replay needs the same ones.</summary>

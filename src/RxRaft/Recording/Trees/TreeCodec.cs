@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Collections.Generic;
 using System.Diagnostics.CodeAnalysis;
 using System.IO;
+using static System.Diagnostics.CodeAnalysis.DynamicallyAccessedMemberTypes;
 using Tree = RxRaft.Proto.Journals.Tree;
 
 namespace RxRaft.Recording;
@@ -10,11 +11,11 @@ namespace RxRaft.Recording;
 /// <remarks>
 /// The structure comes from the types by reflection. So a new field of the state cannot be missing from the journal.
 /// </remarks>
-[UnconditionalSuppressMessage("Trimming", "IL2055", Justification = Trimming.KeptMembers)]
-[UnconditionalSuppressMessage("Trimming", "IL2072", Justification = Trimming.KeptMembers)]
-internal abstract class TreeCodec
+internal abstract partial class TreeCodec
 {
     private static readonly ConcurrentDictionary<Type, TreeCodec> Codecs = new();
+
+    static TreeCodec() => KeepTypes();
 
     /// <summary>Returns the codec of a type.</summary>
     public static TreeCodec For(Type type) => Codecs.GetOrAdd(type, Create);
@@ -41,12 +42,17 @@ internal abstract class TreeCodec
     /// <summary>Returns the parts of a value with their names; null for a value without parts, such as a number.</summary>
     public virtual IEnumerable<(string Name, Type Type, object? Value)>? GetParts(object value) => null;
 
+    /// <summary>Generated: names all types of the journal to the trimmer and the native compiler.</summary>
+    static partial void KeepTypes();
+
+    private static void KeepRecord([DynamicallyAccessedMembers(PublicConstructors | AllProperties)] string typeName) => _ = typeName;
+
     private static TreeCodec Create(Type type) =>
         ScalarCodecs.Find(type) is { } scalar ? scalar
         : type == typeof(RaftLog) ? new LogCodec()
         : type == typeof(NodeIds) ? new NodeSetCodec()
         : type.IsGenericType && FindGenericCodec(type.GetGenericTypeDefinition()) is { } generic
-            ? (TreeCodec)Activator.CreateInstance(generic.MakeGenericType(type.GetGenericArguments()))!
+            ? (TreeCodec)KeptTypes.CreateHelper(generic, type, type.GenericTypeArguments)
         : type.IsAbstract ? new UnionCodec(type)
         : RecordCodec.Create(type);
 

@@ -6,7 +6,8 @@ using Tree = RxRaft.Proto.Journals.Tree;
 namespace RxRaft.Recording;
 
 /// <summary>Writes a case of a closed union, such as <see cref="Role"/>, with the name of the case.</summary>
-[UnconditionalSuppressMessage("Trimming", "IL2080", Justification = Trimming.KeptMembers)]
+[UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Trimming.GeneratedList)]
+[UnconditionalSuppressMessage("Trimming", "IL2080", Justification = Trimming.GeneratedList)]
 internal sealed class UnionCodec(Type union) : TreeCodec
 {
     public override Tree Write(object? value)

@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using System.Diagnostics.CodeAnalysis;
 
 namespace RxRaft;
 
@@ -25,6 +26,7 @@ internal sealed class SharedWindow<TState, TCommand, TResult>(FeedPosition start
     /// <summary>The number of the next item that arrives.</summary>
     private long End => removedCount + entries.Count;
 
+    [DynamicDependency(DynamicallyAccessedMemberTypes.NonPublicFields, typeof(FeedItem<,,>.Applied))]      // to measure them natively
     public void Add(FeedItem<TState, TCommand, TResult> item, MonotonicTime now)
     {
         Head = item.Position;

@@ -15,7 +15,7 @@ internal sealed class SnapshotStore(
     Action<Action> runInBackground) : IDisposable
 {
     private readonly Lock gate = new();
-    private ulong lastFileNumber = files.GetFileNames().Concat(obsoleteFiles.Names)     // a file that awaits deletion keeps its number
+    private ulong lastFileNumber = files.GetFileNames().ConcatStrict(obsoleteFiles.Names)   // an obsolete file keeps its number
         .Choose(StorageFileNames.ParseAnySnapshotNumber).Fold(currentFile.Number, Math.Max);
     private SnapshotReader current = new(files, currentFile) { Damage = damage };
     private Option<SnapshotFile> savedFile;                 // the last complete one that the node took itself

@@ -25,7 +25,7 @@ internal sealed record AddressBook(TcpTransportOptions Options)
 
     /// <summary>Where this node can be reached, according to the log and to itself.</summary>
     public Seq<string> OwnAddresses =>
-        (Members.Find(Options.NodeId).ToSeq().Bind(route => route.Addresses) + Optional(Own).ToSeq()).Distinct().Strict();
+        Members.Find(Options.NodeId).ToSeq().Bind(route => route.Addresses).ConcatStrict(Optional(Own)).Distinct().Strict();
 
     /// <summary>Whether the transport connects to a node even if that node does not connect to it.</summary>
     public bool IsPermanent(NodeId node) => Members.ContainsKey(node) || (Configured.ContainsKey(node) && !Removed.Contains(node));

@@ -95,7 +95,7 @@ public record TcpConnectionOptions
             (KeepAliveInterval < TimeSpan.FromMilliseconds(1) || KeepAliveInterval > TimeSpan.FromHours(1), TextFormat.Invariant(
                 $"{nameof(KeepAliveInterval)} is {KeepAliveInterval}: it must be at least one millisecond and at most one hour")))
         .Filter(problem => problem.IsInvalid).Map(problem => problem.Message)
-        .Concat(Seq((nameof(HandshakeTimeout), HandshakeTimeout), (nameof(FrameTimeout), FrameTimeout),
+        .ConcatStrict(Seq((nameof(HandshakeTimeout), HandshakeTimeout), (nameof(FrameTimeout), FrameTimeout),
             (nameof(UnresponsivePeerTimeout), UnresponsivePeerTimeout), (nameof(MinReconnectDelay), MinReconnectDelay),
             (nameof(MaxReconnectDelay), MaxReconnectDelay)).Choose(FindDurationProblem));
 

@@ -75,7 +75,7 @@ public sealed record TcpTransportOptions : TcpConnectionOptions
         ArgumentNullException.ThrowIfNull(Listen);
         if (Cluster == default) throw new ArgumentException($"{nameof(Cluster)} has no name");
 
-        var problems = Problems + FindMissingOwnEntry().ToSeq();
+        var problems = Problems.ConcatStrict(FindMissingOwnEntry().ToSeq());
         return problems.IsEmpty ? this : throw new ArgumentException(string.Join("; ", problems));
     }
 

@@ -120,7 +120,7 @@ internal sealed class TransportMonitor(Func<MonotonicTime> getTime)
             var next = message.Map(text => new Alarm(kind, text));
             if (activeAlarms.Find(alarm => alarm.Kind == kind).IsSameAs(next)) return;
 
-            activeAlarms = activeAlarms.Filter(alarm => alarm.Kind != kind).Concat(next).Strict();
+            activeAlarms = activeAlarms.Filter(alarm => alarm.Kind != kind).ConcatStrict(next);
             alarms.OnNext(activeAlarms);
         }
     }

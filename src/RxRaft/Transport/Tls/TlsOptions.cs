@@ -110,9 +110,8 @@ public sealed record TlsOptions()
                 $"{nameof(TcpTransportOptions.Tls)}.{nameof(Certificate)} ({LoadedCertificate.Subject}) does not name {self}: "
                 + $"it must contain {NodeCertificate.GetUriName(cluster, self)} or {NodeCertificate.GetDnsName(cluster, self)}"))
         .Filter(problem => problem.IsInvalid).Map(problem => problem.Message)
-        .Concat(
-            LoadedCertificate.HasPrivateKey ? CertificateUsage.FindProblem(this, CertificateUsage.Server, CertificateUsage.Client) : None)
-        .Strict();
+        .ConcatStrict(
+            LoadedCertificate.HasPrivateKey ? CertificateUsage.FindProblem(this, CertificateUsage.Server, CertificateUsage.Client) : None);
 
     /// <summary>Returns the rules for a check against these authorities that does not use the network.</summary>
     internal X509ChainPolicy CreateOfflineChainPolicy()

@@ -7,7 +7,6 @@ using System.Collections.ObjectModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Linq;
 using System.Reflection;
-using System.Runtime.CompilerServices;
 
 namespace RxRaft;
 
@@ -28,9 +27,6 @@ internal sealed class CollectionKind
 
     private const BindingFlags Instance = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
 
-    private const DynamicallyAccessedMemberTypes Properties =
-        DynamicallyAccessedMemberTypes.PublicProperties | DynamicallyAccessedMemberTypes.NonPublicProperties;
-
     private static readonly ConcurrentDictionary<Type, CollectionKind> Kinds = new();
 
     private readonly PropertyInfo? wrapped;
@@ -47,30 +43,33 @@ internal sealed class CollectionKind
     /// <summary>The class of .NET or LanguageExt that has the behaviour: the type itself, or one from which it is derived.</summary>
     private readonly Type? libraryClass;
 
-    // Without these properties, a trimmed program would not see comparers, and lose them in snapshots without an error.
-    [DynamicDependency(Properties, typeof(System.Collections.Generic.HashSet<>))]
-    [DynamicDependency(Properties, typeof(Dictionary<,>))]
-    [DynamicDependency(Properties, typeof(OrderedDictionary<,>))]
-    [DynamicDependency(Properties, typeof(SortedSet<>))]
-    [DynamicDependency(Properties, typeof(SortedDictionary<,>))]
-    [DynamicDependency(Properties, typeof(SortedList<,>))]
-    [DynamicDependency(Properties, typeof(ConcurrentDictionary<,>))]
-    [DynamicDependency(Properties, typeof(ImmutableHashSet<>))]
-    [DynamicDependency(Properties, typeof(ImmutableDictionary<,>))]
-    [DynamicDependency(Properties, typeof(ImmutableSortedSet<>))]
-    [DynamicDependency(Properties, typeof(ImmutableSortedDictionary<,>))]
-    [DynamicDependency(Properties, typeof(FrozenSet<>))]
-    [DynamicDependency(Properties, typeof(FrozenDictionary<,>))]
-    [DynamicDependency(Properties, typeof(ReadOnlyDictionary<,>))]
-    [DynamicDependency(Properties, typeof(ReadOnlySet<>))]
-    [DynamicDependency(Properties, typeof(Comparer<>))]
-    [DynamicDependency(Properties, typeof(EqualityComparer<>))]
-    [DynamicDependency("get_Keys", typeof(Map<,>))]
-    [DynamicDependency("get_Keys", typeof(Map<,,>))]
+    // Without these members, a trimmed or native program would not see comparers, and lose them in snapshots without an error.
+    [DynamicDependency("Comparer", typeof(System.Collections.Generic.HashSet<>))]
+    [DynamicDependency("Comparer", typeof(Dictionary<,>))]
+    [DynamicDependency("Comparer", typeof(OrderedDictionary<,>))]
+    [DynamicDependency("Comparer", typeof(SortedSet<>))]
+    [DynamicDependency("Comparer", typeof(SortedDictionary<,>))]
+    [DynamicDependency("Comparer", typeof(SortedList<,>))]
+    [DynamicDependency("Comparer", typeof(ConcurrentDictionary<,>))]
+    [DynamicDependency("Comparer", typeof(FrozenSet<>))]
+    [DynamicDependency("Comparer", typeof(FrozenDictionary<,>))]
+    [DynamicDependency("Comparer", typeof(KeyedCollection<,>))]
+    [DynamicDependency("KeyComparer", typeof(ImmutableHashSet<>))]
+    [DynamicDependency("KeyComparer", typeof(ImmutableSortedSet<>))]
+    [DynamicDependency("KeyComparer", typeof(ImmutableDictionary<,>))]
+    [DynamicDependency("KeyComparer", typeof(ImmutableSortedDictionary<,>))]
+    [DynamicDependency("ValueComparer", typeof(ImmutableDictionary<,>))]
+    [DynamicDependency("ValueComparer", typeof(ImmutableSortedDictionary<,>))]
+    [DynamicDependency("Dictionary", typeof(ReadOnlyDictionary<,>))]
+    [DynamicDependency("Set", typeof(ReadOnlySet<>))]
+    [DynamicDependency(DynamicallyAccessedMemberTypes.NonPublicFields, typeof(Dictionary<,>.KeyCollection))]
+    [DynamicDependency(DynamicallyAccessedMemberTypes.NonPublicFields, typeof(OrderedDictionary<,>.KeyCollection))]
+    [DynamicDependency(DynamicallyAccessedMemberTypes.NonPublicFields, typeof(SortedDictionary<,>.KeyCollection))]
+    [DynamicDependency(DynamicallyAccessedMemberTypes.NonPublicFields, typeof(ReadOnlyDictionary<,>.KeyCollection))]
     private CollectionKind(Type type)
     {
         libraryClass = FindLibraryClass(type);
-        IsLibraryClass = ValueShape.IsLibraryType(type) || type.IsDefined(typeof(CompilerGeneratedAttribute));
+        IsLibraryClass = IsOfLibrary(type);
         Name = type.IsArray ? nameof(System.Array)
             : !IsLibraryClass ? GetName(type)
             : libraryClass is null || IsView(libraryClass) ? SequenceName
@@ -79,6 +78,7 @@ internal sealed class CollectionKind
 
         if (libraryClass is not null)
         {
+            if (KeptTypes.IsNative && libraryClass is { IsNested: true, Name: "Builder" }) throw new TypeNotKeptException(type);
             if (libraryClass is { IsNested: true, Name: "KeyCollection" })
                 owner = libraryClass.GetFields(Instance).FirstOrDefault(field => field.FieldType.IsAssignableTo(typeof(IEnumerable)));
             IsSorted = IsLanguageExt ? GetName(libraryClass) is "LanguageExt.Map" or "LanguageExt.Set" : IsNamed("Sorted");
@@ -121,6 +121,11 @@ internal sealed class CollectionKind
 
     public static CollectionKind For(Type type) => Kinds.GetOrAdd(type, static type => new(type));
 
+    /// <inheritdoc cref="IsLibraryClass"/>
+    /// <remarks>The compiler's classes are known by their names, because a native program keeps no attributes of them.</remarks>
+    public static bool IsOfLibrary(Type type) => ValueShape.IsLibraryType(type)
+        || type.Name.StartsWith("<>", StringComparison.Ordinal) || (type.IsNested && type.Name.StartsWith('<'));
+
     /// <summary>Returns the collection behind one that <see cref="IsWrapper"/>.</summary>
     public object Unwrap(object collection) => wrapped!.GetValue(collection)!;
 
@@ -148,9 +153,10 @@ internal sealed class CollectionKind
 
     private bool AreKeysOrderedByCulture(object collection, Type key)
     {
-        var keys = libraryClass!.GetProperty("Keys")?.GetValue(collection) ?? collection;
-        var comparer = HasTypeClass ? Activator.CreateInstance(libraryClass.GenericTypeArguments[0]) : keyComparer?.Read(collection);
-        return CultureDependence.IsFoundInKeys((IEnumerable)keys, comparer, key);
+        var items = ((IEnumerable)collection).Cast<object>();
+        var keys = IsNamed("Set") ? items : items.Select(entry => ValueShape.For(entry.GetType()).Members[0].Read(entry));
+        var comparer = HasTypeClass ? Activator.CreateInstance(libraryClass!.GenericTypeArguments[0]) : keyComparer?.Read(collection);
+        return CultureDependence.IsFoundInKeys(keys, comparer, key);
     }
 
     private string? FindCultureDependenceOfLanguageExt(Type[] arguments)
@@ -201,9 +207,9 @@ internal sealed class CollectionKind
     /// <summary>A property of a collection that returns an <c>IComparer</c> or an <c>IEqualityComparer</c>.</summary>
     private sealed class ComparerProperty(PropertyInfo property)
     {
-        private readonly object defaultComparer =
-            (ValueShape.IsOneOf(property.PropertyType, typeof(IComparer<>)) ? typeof(Comparer<>) : typeof(EqualityComparer<>))
-                .MakeGenericType(property.PropertyType.GenericTypeArguments).GetProperty(nameof(Comparer<>.Default))!.GetValue(null)!;
+        private readonly object defaultComparer = ValueShape.IsOneOf(property.PropertyType, typeof(IComparer<>))
+            ? KeyComparers.For(property.PropertyType.GenericTypeArguments[0]).DefaultOrder
+            : KeyComparers.For(property.PropertyType.GenericTypeArguments[0]).DefaultEquality;
 
         public Type ItemType { get; } = property.PropertyType.GenericTypeArguments[0];
 

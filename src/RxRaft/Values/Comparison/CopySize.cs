@@ -40,6 +40,7 @@ internal readonly record struct CopySize(long Whole, long Sharing)
 
     private static CopySize Of(long bytes) => new(bytes, bytes);
 
-    private static bool IsArray(Type type) => type.IsArray
+    /// <summary>Whether a collection stores its items side by side, without nodes.</summary>
+    public static bool IsArray(Type type) => type.IsArray
         || ValueShape.IsOneOf(type, typeof(ImmutableArray<>), typeof(ReadOnlyMemory<>), typeof(List<>), typeof(Arr<>), typeof(Seq<>));
 }

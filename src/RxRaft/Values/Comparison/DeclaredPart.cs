@@ -12,7 +12,7 @@ namespace RxRaft;
 /// <param name="Type">The declared type.</param>
 /// <param name="Member">The member that holds it; null for the value itself, an item of a collection, and a derived type.</param>
 /// <param name="IsFixed">Whether only members lead to it, and no collection or derived type.</param>
-[UnconditionalSuppressMessage("Trimming", "IL2026", Justification = Trimming.UsedMembers)]
+[UnconditionalSuppressMessage("Trimming", "IL2026", Justification = Trimming.GeneratedList)]
 internal sealed record DeclaredPart(string Path, Type Type, DataMember? Member, bool IsFixed)
 {
     /// <summary>A generic type can contain ever larger instances of itself.</summary>
@@ -51,7 +51,8 @@ internal sealed record DeclaredPart(string Path, Type Type, DataMember? Member, 
         return members.Concat(cases.Select(type => new DeclaredPart($"({Path} as {type.Name})", type, Member: null, IsFixed: false)));
     }
 
-    private static IEnumerable<Type> GetTypes(Assembly assembly)
+    /// <summary>Returns the types of an assembly that can be loaded.</summary>
+    public static IEnumerable<Type> GetTypes(Assembly assembly)
     {
         try
         {

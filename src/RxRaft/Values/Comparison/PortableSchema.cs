@@ -62,7 +62,7 @@ internal sealed class PortableSchema(IReadOnlyList<int> declarations)
     }
 
     private static IEnumerable<string> ListNames(Type type) => type.IsEnum
-        ? Enum.GetValues(type).Cast<Enum>().Select(value => $"{value}={value:D}")
+        ? SchemaDigest.DescribeEnum(type)
         : ValueShape.For(type).Members.SelectMany(member => ListContents(member.SerializedName, member.Type).Append(member.SerializedName))
             .Concat(DeclaredPart.FindDerivedTypes(type, type.Assembly).Select(NameCase));
 
@@ -78,7 +78,7 @@ internal sealed class PortableSchema(IReadOnlyList<int> declarations)
     }
 
     /// <summary>A plain type may have the same name as a case of a union.</summary>
-    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Trimming.KeptMembers)]
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Trimming.GeneratedList)]
     private static bool IsDerived(Type type) =>
         type.GetInterfaces().Append(type.BaseType ?? typeof(object)).Any(parent => !ValueShape.IsLibraryType(parent));
 

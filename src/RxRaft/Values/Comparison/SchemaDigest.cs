@@ -12,7 +12,7 @@ namespace RxRaft;
 internal static class SchemaDigest
 {
     /// <summary>The version of the rules of <see cref="ValueDigest"/> and <see cref="PortableSchema"/>.</summary>
-    public const ulong Version = 1;
+    public const ulong Version = 2;
 
     private static readonly ConcurrentDictionary<Type, ulong> Digests = new();
 
@@ -28,13 +28,21 @@ internal static class SchemaDigest
         return types;
     }
 
+    /// <summary>Returns the name and the number of each value.</summary>
+    public static IEnumerable<string> DescribeEnum(Type type) => Enum.GetValuesAsUnderlyingType(type).Cast<object>()
+        .Select(number => TextFormat.Invariant($"{Enum.GetName(type, number)}={number}"));
+
     private static ulong ComputeForDeclaration(Type type) => StableHash.Compute(type.Name + string.Concat(type.IsEnum
-        ? Enum.GetValues(type).Cast<Enum>().Select(value => $" {value}={value:D}")
+        ? DescribeEnum(type).Select(value => $" {value}")
         : ValueShape.For(type).Members.Select(member => $" {member.Name}:{member.Type.Name}")));
 
     private static IEnumerable<Type> GetContainedTypes(Type type) =>
         type.IsArray ? [type.GetElementType()!]
         : ValueShape.IsLibraryType(type) ? type.GenericTypeArguments
-        : DataMember.FindAll(type).Select(member => member.Field.FieldType).Concat(type.GenericTypeArguments)
+        : DataMember.FindAll(type).Select(member => member.Field.FieldType).Concat(GetTypeArguments(type))
             .Concat(DeclaredPart.FindDerivedTypes(type, type.Assembly));
+
+    /// <summary>Those of the base types include the items of a collection from which the type is derived.</summary>
+    private static Type[] GetTypeArguments(Type? type) =>
+        type is null ? [] : [.. type.GenericTypeArguments, .. GetTypeArguments(type.BaseType)];
 }

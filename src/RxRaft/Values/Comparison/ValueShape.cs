@@ -81,7 +81,6 @@ internal sealed class ValueShape
 
     [DynamicDependency(nameof(Memory<>.ToArray), typeof(Memory<>))]
     [DynamicDependency(nameof(Memory<>.ToArray), typeof(ReadOnlyMemory<>))]
-    [DynamicDependency(DynamicallyAccessedMemberTypes.PublicProperties, typeof(KeyValuePair<,>))]
     private static ValueShape Create(Type type)
     {
         if (ScalarDigests.Find(type) is { } digest)
@@ -116,8 +115,7 @@ internal sealed class ValueShape
                 IsImmutable = IsImmutableCollection(type),
             };
 
-        var ownMembers = DataMember.FindAll(type).Where(member =>
-            !IsLibraryType(member.Field.DeclaringType!) && member is { IsAutoProperty: true, Property.GetMethod.IsPublic: true });
+        var ownMembers = DataMember.FindAll(type).Where(member => member is { IsAutoProperty: true, Property.GetMethod.IsPublic: true });
         return new()
         {
             Kind = kind,
@@ -141,7 +139,7 @@ internal sealed class ValueShape
         Func<object, object?> read = member.Field.GetValue;
 
         // A getter may fill a cache or replace a missing value. A getter of the type itself could create objects without end.
-        if (member.HasCustomGetter && !IsLibraryType(member.Field.DeclaringType!))
+        if (member.HasCustomGetter)
         {
             var isRecursive = type.IsAssignableFrom(member.Field.DeclaringType);
             var isNullable = !type.IsValueType || IsOneOf(type, typeof(Nullable<>));

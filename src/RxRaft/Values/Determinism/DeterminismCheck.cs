@@ -189,6 +189,10 @@ internal sealed class DeterminismCheck<TState, TCommand, TResult>(
         {
             return check();
         }
+        catch (TypeNotKeptException)
+        {
+            return default;     // that shows no defect, and would stop all native nodes at once. The next snapshot raises an alarm
+        }
         catch (Exception failure) when (!LocalFailures.IsLocal(failure))
         {
             report($"the states cannot be compared. Correct GetComparedValue, or turn CheckDeterminism off: {failure}");

@@ -7,7 +7,6 @@ using System.Diagnostics.CodeAnalysis;
 using System.Linq;
 using System.Reflection;
 using System.Runtime.CompilerServices;
-using System.Text.Json;
 
 namespace RxRaft;
 
@@ -20,8 +19,16 @@ namespace RxRaft;
 [UnconditionalSuppressMessage("Trimming", "IL2060", Justification = Trimming.NotWhenTrimmed)]
 [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Trimming.NotWhenTrimmed)]
 [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Trimming.NotWhenTrimmed)]
+[UnconditionalSuppressMessage("Trimming", "IL2057", Justification = Trimming.NotWhenTrimmed)]
+[UnconditionalSuppressMessage("AOT", "IL3050", Justification = Trimming.NotWhenTrimmed)]
 internal sealed class HashOrderRewriter(HashOrder order, IHashTries? tries)
 {
+    public const string UnsupportedWarning = "CheckDeterminism cannot change the order of hash collections in a trimmed or native program. "
+        + "Its other checks run. For all of them, use dotnet run or a simulation";
+
+    /// <summary>A type that .NET has only for compatibility. No code uses it, so a trimmer removes it.</summary>
+    private const string UnusedType = nameof(ContextMarshalException);
+
     private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
     private static readonly ConcurrentDictionary<Type, FieldInfo[]> Fields = new();
@@ -30,14 +37,18 @@ internal sealed class HashOrderRewriter(HashOrder order, IHashTries? tries)
 
     private readonly Dictionary<object, object> copies = new(ReferenceEqualityComparer.Instance);
 
+    /// <summary>False in a trimmed or native program, which lacks the private fields of collections.</summary>
+    /// <remarks>The switches of the runtime cannot tell, because <c>PublishAot</c> also sets them for <c>dotnet run</c>.</remarks>
+    public static bool IsSupported { get; } = Type.GetType($"{typeof(object).Namespace}.{UnusedType}") is not null;
+
     /// <summary>The approximate size of the value, in objects and items of arrays.</summary>
     public long ValueCount { get; private set; }
 
     /// <summary>Whether the value has a hash collection.</summary>
     public bool HasChanges { get; private set; }
 
-    /// <returns>In a trimmed program, the value itself.</returns>
-    public T Rewrite<T>(T value) => JsonSerializer.IsReflectionEnabledByDefault ? (T)Visit(value)! : value;
+    /// <returns>The value itself, unless <see cref="IsSupported"/>.</returns>
+    public T Rewrite<T>(T value) => IsSupported ? (T)Visit(value)! : value;
 
     private object? Visit(object? value)
     {

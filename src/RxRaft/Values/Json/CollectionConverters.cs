@@ -118,7 +118,7 @@ internal sealed class CollectionConverters(bool writesKinds) : JsonConverterFact
         var usualLabel = Abstractions.GetValueOrDefault(type.GetGenericTypeDefinition()) ?? new(CollectionKind.For(type).Name);
         var converter = type.GenericTypeArguments.Length == 1 ? typeof(SequenceConverter<,>) : typeof(DictionaryConverter<,,>);
         var settings = new Settings(options, numberHandling, usualLabel, writesKinds);
-        return (JsonConverter)Activator.CreateInstance(converter.MakeGenericType([type, .. type.GenericTypeArguments]), settings)!;
+        return (JsonConverter)KeptTypes.CreateHelper(converter, type, [type, .. type.GenericTypeArguments], settings);
     }
 
     private interface ICollectionConverter

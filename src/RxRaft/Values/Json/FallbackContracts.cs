@@ -1,34 +1,69 @@
 using System.Collections.Generic;
 using System.Diagnostics.CodeAnalysis;
+using System.Linq;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
 namespace RxRaft;
 
-/// <summary>Makes, by reflection, the contracts of the types that the resolver of the application does not know.</summary>
-/// <remarks>
-/// A trimmed program switches that off, because the trimmer may have removed members. There this resolver makes only contracts that
-/// need no member of the application: of scalars, and of the types that the extensions of <see cref="StateJson"/> add.
-/// </remarks>
-[UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "A trimmed program gets only contracts that are complete")]
-internal sealed class FallbackContracts : IJsonTypeInfoResolver
+/// <summary>Where the JSON contract of a type comes from if the application has not said so.</summary>
+internal static class FallbackContracts
 {
-    public static readonly FallbackContracts Instance = new();
+    private const string Switch = "These options use reflection only where the program has not switched it off";
 
-    private readonly DefaultJsonTypeInfoResolver reflection = new();
-
-    /// <summary>The options of a serializer that was given none. In a trimmed program, their resolver knows no type.</summary>
+    /// <summary>The options of a serializer that was given none. In a trimmed or native program, their resolver knows no type.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = Switch)]
+    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = Switch)]
     public static JsonSerializerOptions DefaultOptions => JsonSerializerOptions.Default;
 
-    public JsonTypeInfo? GetTypeInfo(Type type, JsonSerializerOptions options) =>
-        JsonSerializer.IsReflectionEnabledByDefault || IsScalar(Nullable.GetUnderlyingType(type) ?? type) || IsAddedByExtension(type)
-            ? reflection.GetTypeInfo(type, options)
-            : null;
+    /// <summary>Is asked after the resolver of the application.</summary>
+    public static IJsonTypeInfoResolver Resolver =>
+        JsonSerializer.IsReflectionEnabledByDefault ? DefaultOptions.TypeInfoResolver! : BasicJson.Default;
+
+    /// <summary>The options of queries and filters. Without reflection they ask all JSON contexts of the program.</summary>
+    /// <remarks>
+    /// A state machine must name its context instead. Generated contracts treat a missing member differently from those of reflection,
+    /// so a native node could arrive at another state than a node with a JIT compiler.
+    /// </remarks>
+    public static JsonSerializerOptions QueryOptions { get; } =
+        JsonSerializer.IsReflectionEnabledByDefault ? DefaultOptions : AllContexts.CreateOptions();
+
+    /// <exception cref="NotSupportedException">The options have no contract for the type; the message has the line to add.</exception>
+    public static JsonTypeInfo<T> GetContract<T>(this JsonSerializerOptions options) => options.TryGetTypeInfo(typeof(T), out var contract)
+        ? (JsonTypeInfo<T>)contract
+        : throw new NotSupportedException($"A type has no JSON contract: {TypeNotKeptException.DescribeListing(typeof(T))}");
 
     public static bool IsScalar(Type type) =>
         Type.GetTypeCode(type) != TypeCode.Object || type == typeof(Guid) || type == typeof(TimeSpan) || type == typeof(DateTimeOffset);
 
-    private static bool IsAddedByExtension(Type type) =>
-        type == typeof(IDictionary<string, JsonElement>) || type == typeof(JsonElement)
-        || type.DeclaringType == typeof(LanguageExtConverters) || ValueShape.IsOneOf(type, typeof(List<>));
+    private sealed class AllContexts : IJsonTypeInfoResolver
+    {
+        public static JsonSerializerOptions CreateOptions()
+        {
+            var options = new JsonSerializerOptions { TypeInfoResolver = new AllContexts() };
+            options.MakeReadOnly();
+            return options;
+        }
+
+        public JsonTypeInfo? GetTypeInfo(Type type, JsonSerializerOptions options) => KeptTypes.Contexts
+            .OrderBy(context => context.GetType().Assembly != type.Assembly)        // only that one sees internal members
+            .Select(context => ((IJsonTypeInfoResolver)context).GetTypeInfo(type, options))
+            .FirstOrDefault(contract => contract is not null);
+    }
 }
+
+/// <summary>The types that no application has to list: common scalars, and what <see cref="UnknownMembers"/> adds.</summary>
+[JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
+[JsonSerializable(typeof(bool))]
+[JsonSerializable(typeof(int))]
+[JsonSerializable(typeof(long))]
+[JsonSerializable(typeof(ulong))]
+[JsonSerializable(typeof(double))]
+[JsonSerializable(typeof(decimal))]
+[JsonSerializable(typeof(TimeSpan))]
+[JsonSerializable(typeof(DateTimeOffset))]
+[JsonSerializable(typeof(string))]
+[JsonSerializable(typeof(Guid))]
+[JsonSerializable(typeof(IDictionary<string, JsonElement>))]
+internal sealed partial class BasicJson : JsonSerializerContext;

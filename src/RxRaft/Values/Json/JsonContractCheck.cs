@@ -14,7 +14,7 @@ namespace RxRaft;
 /// <remarks>
 /// Custom converters are trusted, and so are members that a constructor or setter may compute. Reading snapshots back covers those.
 /// </remarks>
-[UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Trimming.UsedMembers)]
+[UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Trimming.GeneratedList)]
 internal sealed class JsonContractCheck
 {
     private const string OrIgnore = ", or mark it with [JsonIgnore] if it is computed from other members";
@@ -72,8 +72,9 @@ internal sealed class JsonContractCheck
         {
             if (!options.TryGetTypeInfo(type, out var contract))
             {
-                problems.Add($"{path} has no JSON contract, and this program makes none by reflection: add "
-                    + $"[JsonSerializable(typeof({type.Name}))] to a JsonSerializerContext, and pass its Options to the state machine");
+                problems.Add($"{path} has no JSON contract, and this program makes none by reflection: "
+                    + $"{TypeNotKeptException.DescribeListing(type)}, and pass its Options to the state machine, "
+                    + "as in JsonStateMachine<...>(MyContext.Default.Options)");
                 return;
             }
 
@@ -97,8 +98,7 @@ internal sealed class JsonContractCheck
         if (contract.Type.IsGenericType && Stacks.Contains(contract.Type.GetGenericTypeDefinition()))
             problems.Add($"{path} is a stack, which is read back in reverse order: use a list");
         problems.AddRange(DataMember.FindAll(contract.Type)
-            .Where(member => member is { IsAutoProperty: true, Property.SetMethod.IsPublic: true }
-                && !ValueShape.IsLibraryType(member.Field.DeclaringType!))
+            .Where(member => member is { IsAutoProperty: true, Property.SetMethod.IsPublic: true })
             .Select(member => $"{path}.{member.Name} belongs to a collection, of which only the items are written: move it out{OrIgnore}"));
         CheckItems(contract, contract.KeyType, contract.ElementType!, path);
     }
@@ -135,7 +135,9 @@ internal sealed class JsonContractCheck
                 problems.Add($"{path} loses its type {derived.DerivedType.Name}: give its [JsonDerivedType] a type discriminator");
             else CheckType(derived.DerivedType, $"({path} as {derived.DerivedType.Name})");
 
-        if (contract.CreateObject is not null || (!type.IsAbstract && contract.ConstructorAttributeProvider is not null))
+        // A generated contract names no constructor for a struct with init accessors.
+        if (contract.CreateObject is not null || type.IsValueType
+            || (!type.IsAbstract && contract.ConstructorAttributeProvider is not null))
             CheckMembers(contract, path);
         else if (contract.PolymorphismOptions is null)
             problems.Add(type.IsAbstract
@@ -145,7 +147,9 @@ internal sealed class JsonContractCheck
 
     private void CheckMembers(JsonTypeInfo contract, string path)
     {
-        var parameters = contract.CreateObject is null ? ((MethodBase)contract.ConstructorAttributeProvider!).GetParameters() : [];
+        var parameters = contract is { CreateObject: null, ConstructorAttributeProvider: MethodBase constructor }
+            ? constructor.GetParameters()
+            : [];
         foreach (var parameter in parameters)
             if (!contract.Properties.Any(property => property.AssociatedParameter?.Position == parameter.Position))
                 problems.Add($"{path}.{parameter.Name} is a constructor parameter without a property: add one of the same name and type");
@@ -153,6 +157,9 @@ internal sealed class JsonContractCheck
         var restored = contract.Properties.Where(property => IsRestored(contract, property)).ToList();
         foreach (var property in restored.Where(property => property.CustomConverter is null && !property.IsExtensionData))
             CheckType(property.PropertyType, $"{path}.{GetName(property)}");
+
+        problems.AddRange(restored.Where(property => IsHiddenFromContext(contract, property))
+            .Select(property => $"{path}.{GetName(property)} has an accessor that a JsonSerializerContext cannot call: make it internal"));
 
         // A callback or a hand-written setter can fill any field.
         var members = DataMember.FindAll(contract.Type);
@@ -186,6 +193,18 @@ internal sealed class JsonContractCheck
             && fieldType.Namespace == typeof(List<>).Namespace
                 ? $"is a collection without a setter: add an init accessor{OrIgnore}"
                 : null;
+    }
+
+    /// <remarks>For such an accessor, a generated contract has code that throws at the first value.</remarks>
+    private static bool IsHiddenFromContext(JsonTypeInfo contract, JsonPropertyInfo property)
+    {
+        if (contract.OriginatingResolver is not JsonSerializerContext context || context.GetType().DeclaringType == contract.Type)
+            return false;
+
+        return property.AttributeProvider is PropertyInfo declared
+            && (IsHidden(declared.GetMethod) || (property.AssociatedParameter is null && IsHidden(declared.SetMethod)));
+
+        static bool IsHidden(MethodInfo? method) => method is { IsPrivate: true } or { IsFamily: true } or { IsFamilyAndAssembly: true };
     }
 
     private static bool IsRestored(JsonTypeInfo contract, JsonPropertyInfo property) =>

@@ -1,17 +1,14 @@
 using System.Collections.Generic;
-using System.Diagnostics.CodeAnalysis;
 using System.Linq;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 using LanguageExt.TypeClasses;
 
 namespace RxRaft;
 
 /// <summary>Converts <c>Option</c> and the collections of LanguageExt to JSON arrays, and back.</summary>
 /// <remarks>System.Text.Json itself writes the same arrays, but cannot read them.</remarks>
-[UnconditionalSuppressMessage("Trimming", "IL2026", Justification = Trimming.OwnResolver)]
-[UnconditionalSuppressMessage("Trimming", "IL2055", Justification = Trimming.KeptMembers)]
-[UnconditionalSuppressMessage("Trimming", "IL2072", Justification = Trimming.KeptMembers)]
 internal sealed class LanguageExtConverters : JsonConverterFactory
 {
     private static readonly Dictionary<Type, Type> Converters = new()
@@ -40,25 +37,74 @@ internal sealed class LanguageExtConverters : JsonConverterFactory
         && typeToConvert.IsGenericType && Converters.ContainsKey(typeToConvert.GetGenericTypeDefinition());
 
     public override JsonConverter CreateConverter(Type typeToConvert, JsonSerializerOptions options) =>
-        (JsonConverter)Activator.CreateInstance(
-            Converters[typeToConvert.GetGenericTypeDefinition()].MakeGenericType(typeToConvert.GetGenericArguments()))!;
+        (JsonConverter)KeptTypes.CreateHelper(
+            Converters[typeToConvert.GetGenericTypeDefinition()], typeToConvert, typeToConvert.GenericTypeArguments);
 
+    /// <remarks>It makes the contracts of its arrays itself, because the application's JSON context does not list them.</remarks>
     private abstract class ArrayConverter<TCollection, TItem>(
         Func<TCollection, IEnumerable<TItem>> getItems, Func<List<TItem>, TCollection> create) : JsonConverter<TCollection>
     {
-        public override TCollection Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-            create(JsonSerializer.Deserialize<List<TItem>>(ref reader, options) ?? []);
+        private JsonTypeInfo<List<TItem>>? list;
+        private JsonTypeInfo<IEnumerable<TItem>>? sequence;
 
-        public override void Write(Utf8JsonWriter writer, TCollection value, JsonSerializerOptions options) =>
-            JsonSerializer.Serialize(writer, new Items<TItem>(getItems(value)), options);
+        public override TCollection Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
+        {
+            list ??= JsonMetadataServices.CreateListInfo<List<TItem>, TItem>(
+                options, new() { ObjectCreator = () => [], ElementInfo = GetItemContract(options) });
+            return create(JsonSerializer.Deserialize(ref reader, list) ?? []);
+        }
+
+        public override void Write(Utf8JsonWriter writer, TCollection value, JsonSerializerOptions options)
+        {
+            sequence ??= JsonMetadataServices.CreateIEnumerableInfo<IEnumerable<TItem>, TItem>(
+                options, new() { ElementInfo = GetItemContract(options) });
+            JsonSerializer.Serialize(writer, getItems(value), sequence);
+        }
+
+        protected virtual JsonTypeInfo GetItemContract(JsonSerializerOptions options) => options.GetTypeInfo(typeof(TItem));
     }
 
-    /// <summary>Hides the class of the items, which <see cref="CollectionConverters"/> would write.</summary>
-    private sealed class Items<T>(IEnumerable<T> items) : IEnumerable<T>
+    /// <summary>Writes each key and its value like a tuple. Both are required: an empty object means lost data.</summary>
+    private abstract class PairsConverter<TMap, TKey, TValue>(
+        Func<TMap, IEnumerable<(TKey, TValue)>> getPairs, Func<IEnumerable<(TKey, TValue)>, TMap> create)
+        : ArrayConverter<TMap, Pair<TKey, TValue>>(
+            map => getPairs(map).Select(pair => new Pair<TKey, TValue> { Key = pair.Item1, Value = pair.Item2 }),
+            pairs => create(pairs.Select(ToTuple)))
     {
-        public IEnumerator<T> GetEnumerator() => items.GetEnumerator();
+        protected override JsonTypeInfo GetItemContract(JsonSerializerOptions options)
+        {
+            var contract = JsonMetadataServices.CreateObjectInfo<Pair<TKey, TValue>>(options, new()
+            {
+                ObjectCreator = () => new(),
+                PropertyMetadataInitializer = _ =>
+                [
+                    CreateProperty(options, "Item1", pair => pair.Key, (pair, key) => pair.Key = key),
+                    CreateProperty(options, "Item2", pair => pair.Value, (pair, value) => pair.Value = value),
+                ],
+            });
+            contract.UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow;
+            return contract;
+        }
 
-        System.Collections.IEnumerator System.Collections.IEnumerable.GetEnumerator() => GetEnumerator();
+        private static (TKey, TValue) ToTuple(Pair<TKey, TValue>? pair) =>
+            pair is null ? throw new JsonException("An entry of a map is null") : (pair.Key!, pair.Value!);
+
+        private static JsonPropertyInfo CreateProperty<T>(
+            JsonSerializerOptions options, string name, Func<Pair<TKey, TValue>, T> get, Action<Pair<TKey, TValue>, T?> set)
+        {
+            var property = JsonMetadataServices.CreatePropertyInfo<T>(options, new()
+            {
+                DeclaringType = typeof(Pair<TKey, TValue>),
+                PropertyName = name,
+                IsProperty = true,
+                IsPublic = true,
+                IgnoreCondition = JsonIgnoreCondition.Never,
+                Getter = pair => get((Pair<TKey, TValue>)pair),
+                Setter = (pair, value) => set((Pair<TKey, TValue>)pair, value),
+            });
+            property.IsRequired = true;
+            return property;
+        }
     }
 
     private sealed class OptionConverter<T>() : ArrayConverter<Option<T>, T>(option => option, items => items switch
@@ -81,21 +127,19 @@ internal sealed class LanguageExtConverters : JsonConverterFactory
 
     private sealed class HashSetConverter<T>() : ArrayConverter<LanguageExt.HashSet<T>, T>(items => items, items => toHashSet(items));
 
-    private sealed class MapConverter<TKey, TValue>() : ArrayConverter<Map<TKey, TValue>, Pair<TKey, TValue>>(
-        map => map.AsEnumerable().Select(pair => new Pair<TKey, TValue>(pair.Key, pair.Value)),
-        pairs => toMap(pairs.Select(pair => (pair.Item1, pair.Item2))));
+    private sealed class MapConverter<TKey, TValue>() : PairsConverter<Map<TKey, TValue>, TKey, TValue>(map => map, pairs => toMap(pairs));
 
-    private sealed class MapConverter<TOrder, TKey, TValue>() : ArrayConverter<Map<TOrder, TKey, TValue>, Pair<TKey, TValue>>(
-        map => map.AsEnumerable().Select(pair => new Pair<TKey, TValue>(pair.Key, pair.Value)),
-        pairs => new(pairs.Select(pair => (pair.Item1, pair.Item2))))
+    private sealed class MapConverter<TOrder, TKey, TValue>()
+        : PairsConverter<Map<TOrder, TKey, TValue>, TKey, TValue>(map => map, pairs => new(pairs))
         where TOrder : struct, Ord<TKey>;
 
-    private sealed class HashMapConverter<TKey, TValue>() : ArrayConverter<HashMap<TKey, TValue>, Pair<TKey, TValue>>(
-        map => map.AsEnumerable().Select(pair => new Pair<TKey, TValue>(pair.Key, pair.Value)),
-        pairs => toHashMap(pairs.Select(pair => (pair.Item1, pair.Item2))));
+    private sealed class HashMapConverter<TKey, TValue>()
+        : PairsConverter<HashMap<TKey, TValue>, TKey, TValue>(map => map, pairs => toHashMap(pairs));
 
-    /// <summary>A key and its value, written like a tuple. Both are required: an empty object means lost data.</summary>
-    private readonly record struct Pair<TKey, TValue>(
-        [property: JsonRequired, JsonIgnore(Condition = JsonIgnoreCondition.Never)] TKey Item1,
-        [property: JsonRequired, JsonIgnore(Condition = JsonIgnoreCondition.Never)] TValue Item2);
+    private sealed class Pair<TKey, TValue>
+    {
+        public TKey? Key { get; set; }
+
+        public TValue? Value { get; set; }
+    }
 }

@@ -14,7 +14,7 @@ namespace RxRaft;
 /// By default System.Text.Json leaves such a member null or 0. The commands that are replayed would then throw or have other results
 /// than those that clients have received. A member is optional if it is nullable, has a default in the constructor, or may be omitted.
 /// </remarks>
-[UnconditionalSuppressMessage("Trimming", "IL2072", Justification = Trimming.UsedMembers)]
+[UnconditionalSuppressMessage("Trimming", "IL2072", Justification = Trimming.GeneratedList)]
 internal static class MissingMembers
 {
     /// <summary>Ends the search in a state with cycles.</summary>
@@ -117,9 +117,9 @@ internal static class MissingMembers
         property.AssociatedParameter is { HasDefaultValue: true } || (property.IsSetNullable && !LacksAnnotation(property))
         || ValueShape.IsOneOf(property.PropertyType, typeof(Option<>));
 
-    /// <summary>In code without nullable annotations every reference counts as nullable. A trimmer may remove the annotations.</summary>
+    /// <summary>In code without nullable annotations every reference counts as nullable.</summary>
     private static bool LacksAnnotation(JsonPropertyInfo property) =>
-        JsonSerializer.IsReflectionEnabledByDefault && property.AttributeProvider is PropertyInfo declared
+        property.AttributeProvider is PropertyInfo declared
         && new NullabilityInfoContext().Create(declared).ReadState == NullabilityState.Unknown;
 
     private static object? GetDefault(JsonPropertyInfo property) => property.AssociatedParameter?.DefaultValue

@@ -9,9 +9,8 @@ using System.Text.Json.Serialization.Metadata;
 namespace RxRaft;
 
 /// <summary>Extends the options of System.Text.Json where it would lose data without an error.</summary>
-[UnconditionalSuppressMessage("Trimming", "IL2026", Justification = Trimming.OwnResolver)]
-[UnconditionalSuppressMessage("Trimming", "IL2072", Justification = Trimming.UsedMembers)]
-[UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Trimming.UsedMembers)]
+[UnconditionalSuppressMessage("Trimming", "IL2072", Justification = Trimming.GeneratedList)]
+[UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Trimming.GeneratedList)]
 internal static class StateJson
 {
     /// <summary>A state must hold the deepest command, 64 levels, below its own members and with the labels of its collections.</summary>
@@ -32,7 +31,7 @@ internal static class StateJson
         var collections = new CollectionConverters(writesKinds: isForState && options.ReferenceHandler is null);
 
         // A source-generated resolver does not know the types that the extensions need.
-        var resolver = JsonTypeInfoResolver.Combine(options.TypeInfoResolver, FallbackContracts.Instance)
+        var resolver = JsonTypeInfoResolver.Combine(options.TypeInfoResolver, FallbackContracts.Resolver)
             .WithAddedModifier(IncludeTupleItems)
             .WithAddedModifier(RejectUnknownDerivedTypes)
             .WithAddedModifier(OmitEndlessProperties)
@@ -76,11 +75,15 @@ internal static class StateJson
     }
 
     /// <summary>Writes tuples exactly as <see cref="JsonSerializerOptions.IncludeFields"/> does, but changes no other type.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = Trimming.KnownContract)]
+    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = Trimming.KnownContract)]
     private static void IncludeTupleItems(JsonTypeInfo contract)
     {
         if (contract.Kind != JsonTypeInfoKind.Object || contract.Properties.Any(property => property.Get is not null)
             || contract.Type is not { IsValueType: true, Namespace: nameof(System) } || !contract.Type.IsAssignableTo(typeof(ITuple)))
             return;
+
+        if (!KeptTypes.Contains(contract.Type)) throw new TypeNotKeptException(contract.Type);
 
         contract.Properties.Clear();
         foreach (var field in contract.Type.GetFields())

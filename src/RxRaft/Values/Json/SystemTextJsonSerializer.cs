@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Collections.Generic;
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 
 namespace RxRaft;
 
@@ -12,7 +13,6 @@ namespace RxRaft;
 /// get <see cref="StringComparer.Ordinal"/> for strings, and a local <see cref="DateTime"/> becomes one in UTC. Converters in the options
 /// take precedence. Thread-safe.
 /// </remarks>
-[UnconditionalSuppressMessage("Trimming", "IL2026", Justification = Trimming.OwnResolver)]
 public sealed class SystemTextJsonSerializer<T> : ISerializer<T>
 {
     /// <summary>Creates a serializer for commands, results and queries. It writes the usual JSON.</summary>
@@ -29,7 +29,11 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>
 
     private JsonSerializerOptions OptionsWithoutRequirements => UnknownMembers.Reject(Options);
 
-    private JsonSerializerOptions ReadOptions => field ??= GetInitialStates is null
+    private JsonTypeInfo<T> Contract => field ??= Options.GetContract<T>();
+
+    private JsonTypeInfo<T> ReadContract => field ??= ReadOptions.GetContract<T>();
+
+    private JsonSerializerOptions ReadOptions => GetInitialStates is null
         ? MissingMembers.Reject(OptionsWithoutRequirements)
         : MissingMembers.Reject(OptionsWithoutRequirements, GetInitialStates());
 
@@ -53,7 +57,7 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>
     {
         // Not disposed: Dispose flushes even after an exception, which may have come from the destination.
         var json = new Utf8JsonWriter(writer);
-        JsonSerializer.Serialize(json, value, Options);
+        JsonSerializer.Serialize(json, value, Contract);
         json.Flush();
     }
 
@@ -63,24 +67,24 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>
     /// member that is always written, is not nullable, and has no default value in the constructor.
     /// </exception>
     public T Deserialize(ReadOnlyMemory<byte> bytes) =>
-        Read(bytes, static (data, options) => JsonSerializer.Deserialize<T>(data.Span, options)!);
+        Read(bytes, static (data, contract) => JsonSerializer.Deserialize(data.Span, contract)!);
 
     /// <inheritdoc/>
     /// <exception cref="JsonException">As for <see cref="Deserialize"/>.</exception>
     public T DeserializeSequence(ReadOnlySequence<byte> bytes) => Read(bytes, ReadSequence);
 
-    private T Read<TBytes>(TBytes bytes, Func<TBytes, JsonSerializerOptions, T> read)
+    private T Read<TBytes>(TBytes bytes, Func<TBytes, JsonTypeInfo<T>, T> read)
     {
         try
         {
-            return read(bytes, ReadOptions);
+            return read(bytes, ReadContract);
         }
         catch (JsonException failure)
         {
             // A missing member has no exception of its own. All other faults of the JSON are thrown again here.
             try
             {
-                read(bytes, OptionsWithoutRequirements);
+                read(bytes, OptionsWithoutRequirements.GetContract<T>());
             }
             catch (Exception other) when (other is NullReferenceException or ArgumentException)
             {
@@ -91,15 +95,16 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>
         }
     }
 
-    private static T ReadSequence(ReadOnlySequence<byte> bytes, JsonSerializerOptions options)
+    private static T ReadSequence(ReadOnlySequence<byte> bytes, JsonTypeInfo<T> contract)
     {
+        var options = contract.Options;
         var reader = new Utf8JsonReader(bytes, new JsonReaderOptions
         {
             AllowTrailingCommas = options.AllowTrailingCommas,
             CommentHandling = options.ReadCommentHandling,
             MaxDepth = options.MaxDepth,
         });
-        var value = JsonSerializer.Deserialize<T>(ref reader, options)!;
+        var value = JsonSerializer.Deserialize(ref reader, contract)!;
         return reader.Read() ? throw new JsonException("More JSON follows the value") : value;
     }
 }

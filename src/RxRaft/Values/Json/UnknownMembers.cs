@@ -14,7 +14,6 @@ namespace RxRaft;
 /// <see cref="JsonUnmappedMemberHandling.Disallow"/> is too strict: a new program writes its new members as null while they are not in use.
 /// So each type gets extension data that only checks what is put into it.
 /// </remarks>
-[UnconditionalSuppressMessage("Trimming", "IL2026", Justification = Trimming.OwnResolver)]
 internal static class UnknownMembers
 {
     private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> Copies = [];
@@ -23,6 +22,8 @@ internal static class UnknownMembers
     public static JsonSerializerOptions Reject(JsonSerializerOptions options) => Copies.GetValue(
         options, static original => new(original) { TypeInfoResolver = original.TypeInfoResolver!.WithAddedModifier(AddCheck) });
 
+    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = Trimming.KnownContract)]
+    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = Trimming.KnownContract)]
     private static void AddCheck(JsonTypeInfo contract)
     {
         if (contract.Kind != JsonTypeInfoKind.Object || contract.UnmappedMemberHandling is not null

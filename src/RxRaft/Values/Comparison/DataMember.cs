@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Diagnostics.CodeAnalysis;
 using System.Linq;
 using System.Reflection;
@@ -10,12 +11,15 @@ namespace RxRaft;
 /// <summary>A field that holds data of an object.</summary>
 /// <param name="Name">Its name in the source code; that of its property if it has one.</param>
 /// <param name="Field">The field.</param>
-/// <param name="Property">The property that exposes the field, judged by its name; null if there is none.</param>
-[UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Trimming.UsedMembers)]
-[UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Trimming.UsedMembers)]
+/// <param name="Property">The property that exposes the field, judged by its name; null if there is none, or in a library.</param>
+[UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Trimming.GeneratedList)]
+[UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Trimming.GeneratedList)]
 internal sealed record DataMember(string Name, FieldInfo Field, PropertyInfo? Property)
 {
     private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
+
+    /// <summary><c>[NonSerialized]</c> is compiled to this flag, whose name in .NET is obsolete.</summary>
+    private const FieldAttributes NotSerialized = (FieldAttributes)0x80;
 
     /// <summary>Whether the compiler has generated the field for a property.</summary>
     public bool IsAutoProperty => Field.Name.EndsWith("k__BackingField", StringComparison.Ordinal);
@@ -28,10 +32,11 @@ internal sealed record DataMember(string Name, FieldInfo Field, PropertyInfo? Pr
         Property is { PropertyType.IsByRefLike: false, GetMethod: { } getter } && !getter.IsDefined(typeof(CompilerGeneratedAttribute));
 
     /// <summary>Returns the data of a type and its base types, ordered by name, without what is marked as not serialized.</summary>
+    /// <exception cref="TypeNotKeptException">A native program may not see all fields.</exception>
     public static DataMember[] FindAll(Type type) =>
-        [.. GetFields(type).Select(Create).Where(member => member.HoldsData).OrderBy(member => member.Name, StringComparer.Ordinal)];
+        [.. GetDataFields(type).Select(Create).Where(member => member.HoldsData).OrderBy(member => member.Name, StringComparer.Ordinal)];
 
-    /// <summary>Returns all instance fields of a type and its base types.</summary>
+    /// <summary>Returns the instance fields of a type and its base types. A native program sees only those that are kept.</summary>
     public static FieldInfo[] GetFields(Type? type) => type is null ? [] : [.. type.GetFields(Declared), .. GetFields(type.BaseType)];
 
     /// <summary>Returns whether a name of a property or parameter refers to this member.</summary>
@@ -55,9 +60,24 @@ internal sealed record DataMember(string Name, FieldInfo Field, PropertyInfo? Pr
         && !Field.DeclaringType!.GetConstructors(Declared).SelectMany(constructor => constructor.GetParameters())
             .Any(parameter => HasName(parameter.Name));
 
+    /// <remarks>The data of a library's collection is its items, and that of an enum is its number.</remarks>
+    private static FieldInfo[] GetDataFields(Type? type)
+    {
+        if (type is null || type.IsEnum || (type.IsAssignableTo(typeof(IEnumerable)) && CollectionKind.IsOfLibrary(type))) return [];
+
+        return type.IsInterface || KeptTypes.Contains(type)
+            ? [.. type.GetFields(Declared), .. GetDataFields(type.BaseType)]
+            : throw new TypeNotKeptException(type);
+    }
+
     private static DataMember Create(FieldInfo field)
     {
         var name = field.Name.StartsWith('<') ? field.Name[1..field.Name.LastIndexOf('>')] : field.Name.Trim('_');
+
+        // A native program keeps only the fields of these types, and must arrive at the same names.
+        if (ValueShape.IsLibraryType(field.DeclaringType!) && name is [var first, .. var rest])
+            return new(char.ToUpperInvariant(first) + rest, field, Property: null);
+
         var property = field.DeclaringType!.GetProperties(Declared).FirstOrDefault(candidate =>
             candidate.Name.Equals(name, StringComparison.OrdinalIgnoreCase) && candidate.GetIndexParameters().Length == 0);
         return new(property?.Name ?? name, field, property);
@@ -65,5 +85,5 @@ internal sealed record DataMember(string Name, FieldInfo Field, PropertyInfo? Pr
 
     private static bool IsIgnored(MemberInfo member) =>
         member.GetCustomAttribute<JsonIgnoreAttribute>() is { Condition: JsonIgnoreCondition.Always }
-        || member.IsDefined(typeof(IgnoreDataMemberAttribute)) || member.IsDefined(typeof(NonSerializedAttribute));
+        || member.IsDefined(typeof(IgnoreDataMemberAttribute)) || (member is FieldInfo field && field.Attributes.HasFlag(NotSerialized));
 }

@@ -1,0 +1,11 @@
+using System.Text.Json.Serialization;
+
+namespace RxRaft.Hosting;
+
+/// <summary>The JSON contracts of leases.</summary>
+[JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
+[JsonSerializable(typeof(LeaseTable))]
+[JsonSerializable(typeof(LeaseCommand))]
+[JsonSerializable(typeof(LeaseResult))]
+[JsonSerializable(typeof(long[]))]
+internal sealed partial class LeaseJson : JsonSerializerContext;

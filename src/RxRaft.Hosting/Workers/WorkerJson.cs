@@ -1,0 +1,14 @@
+using System.Text.Json.Serialization;
+
+namespace RxRaft.Hosting;
+
+/// <summary>The JSON contracts of the workers and their queries.</summary>
+[JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
+[JsonSerializable(typeof(WorkerTable))]
+[JsonSerializable(typeof(WorkerCommand))]
+[JsonSerializable(typeof(WorkerResult))]
+[JsonSerializable(typeof(MemberKey))]
+[JsonSerializable(typeof(MemberView))]
+[JsonSerializable(typeof(GroupMember[]))]
+[JsonSerializable(typeof(Share[]))]
+internal sealed partial class WorkerJson : JsonSerializerContext;

@@ -1,0 +1,54 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.Metrics;
+using RxRaft.Hosting;
+
+namespace RxRaft.Verification.Native;
+
+internal sealed class OrderLimits
+{
+    public int MaxItems { get; set; }
+}
+
+internal sealed class ReportSender : IOutboxHandler<Booking>
+{
+    public Task HandleAsync(OutboxItem<Booking> item, long fencingToken, CancellationToken cancellationToken) =>
+        Console.Out.WriteLineAsync($"Reported {item.Value.Id}");
+}
+
+internal sealed class LeaderWork : ILeaderService
+{
+    public Task ExecuteAsync(long fencingToken, CancellationToken leadershipLost)
+    {
+        Console.WriteLine($"Leading with the token {fencingToken}");
+        return new TaskCompletionSource().Task.WaitAsync(leadershipLost);
+    }
+}
+
+internal sealed class Indexer(RaftWorkers workers) : BackgroundService
+{
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) => workers.Join("indexers", partitions: 8).RunWhileOwnerAsync(
+        (partition, stop) =>
+        {
+            Console.WriteLine($"Indexing partition {partition.Number}");
+            return new TaskCompletionSource().Task.WaitAsync(stop);
+        },
+        stoppingToken);
+}
+
+internal static class Gauges
+{
+    /// <summary>Returns the names of those of RxRaft that have a value.</summary>
+    public static string Read()
+    {
+        var names = new ConcurrentQueue<string>();
+        using var listener = new MeterListener();
+        listener.InstrumentPublished = (instrument, _) =>
+        {
+            if (instrument.Meter.Name == "RxRaft") listener.EnableMeasurementEvents(instrument);
+        };
+        listener.SetMeasurementEventCallback<long>((instrument, _, _, _) => names.Enqueue(instrument.Name));
+        listener.Start();
+        listener.RecordObservableInstruments();
+        return string.Join(' ', names);
+    }
+}

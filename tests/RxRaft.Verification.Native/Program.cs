@@ -1,0 +1,86 @@
+using System.Reactive.Linq;
+using System.Runtime.CompilerServices;
+using Microsoft.Extensions.Options;
+using RxRaft.DistributedLock;
+using RxRaft.Protocol;
+using Client = RxRaft.IRaftClient<RxRaft.Verification.Native.LedgerState, RxRaft.Verification.Native.LedgerCommand, int>;
+using Node = RxRaft.RaftNode<RxRaft.Verification.Native.LedgerState, RxRaft.Verification.Native.LedgerCommand, int>;
+
+namespace RxRaft.Verification.Native;
+
+/// <summary>A node, or with <c>Raft:Addresses</c> a client. It stops when its standard input ends.</summary>
+internal static class Program
+{
+    private static int Main(string[] args)
+    {
+        if (args is ["check"]) return Refusals.Check() + Sizes.Check();
+
+        var builder = WebApplication.CreateSlimBuilder(args);
+        builder.Logging.AddFilter("Microsoft", LogLevel.Warning).AddSimpleConsole(format => format.SingleLine = true);
+        builder.Services.ConfigureHttpJsonOptions(json => json.SerializerOptions.TypeInfoResolverChain.Add(LedgerJson.Default));
+        builder.Services.AddAuthorizationBuilder().AddPolicy("operators", policy => policy.RequireAssertion(context =>
+            ((HttpContext)context.Resource!).Request.Headers.Authorization == $"Bearer {builder.Configuration["Token"]}"));
+
+        var (section, ledger) = (builder.Configuration.GetSection("Raft"), new Ledger(builder.Configuration.GetValue("Version", 1)));
+        var isNode = section["Addresses:0"] is null;
+        if (isNode)
+        {
+            builder.UseRaftEarlyStart();
+            builder.Services.AddRaft(section, ledger).ServeClients(Ledger.GetSummary).AddLeaderService<LeaderWork>()
+                .AddOutbox<Booking, ReportSender>(state => state.Reports, key => new MarkSent(key))
+                .AddLocks().AddWorkers().AddSettings();
+        }
+        else
+        {
+            builder.Services.AddRaftClient(section, ledger).AddLocks().AddWorkers().AddSettings();
+        }
+
+        builder.Services.AddHostedService<Indexer>();
+        builder.Services.AddOptions<OrderLimits>().BindConfiguration("Limits");
+        builder.Services.AddHealthChecks().AddRaftReadiness();
+
+        var app = builder.Build();
+        app.UseRaftProblems();
+        MapClient(app);
+        if (isNode) MapNode(app);
+        new Thread(() =>
+        {
+            Console.In.ReadToEnd();
+            app.Lifetime.StopApplication();
+        })
+        { IsBackground = true }.Start();
+        app.Run();
+        return 0;
+    }
+
+    private static void MapClient(WebApplication app)
+    {
+        app.MapHealthChecks("/ready");
+        app.MapGet("/live", () => RuntimeFeature.IsDynamicCodeSupported ? "JIT" : "native");
+        app.MapPost("/bookings", (LedgerCommand command, string key, Client client) => client.ProposeAsync(command, key));
+        app.MapGet("/summary", (Client client) => client.ReadAsync(Ledger.GetSummary));
+        app.MapGet("/observed", async (Client client) => (await client.Observe(Ledger.GetSummary).FirstAsync()).Result);
+        app.MapGet("/limit", (IOptionsMonitor<OrderLimits> limits) => limits.CurrentValue.MaxItems);
+        app.MapGet("/lock", async (RaftLockProvider locks) =>
+        {
+            await using var handle = await locks.CreateLock("invoices").AcquireAsync();
+            return handle.FencingToken;
+        });
+        app.MapRaftFeed<LedgerState, LedgerCommand, int>("/events", (state, _) => state.Summary, (applied, _) => applied.Command);
+    }
+
+    private static void MapNode(WebApplication app)
+    {
+        app.MapRaft(new() { OperatorPolicy = "operators", PartsPolicy = "operators" });
+        app.MapRaftDashboard();
+        app.MapGet("/bookings", (Node node) => node.ReadAsync(state => state.Bookings));
+        app.MapGet("/count", (Node node) => node.ReadAsync(state => state.Bookings.Count));
+        app.MapGet("/is-leader", (Node node) => node.Status.Role is NodeRole.Leader);
+        app.MapGet("/gauges", Gauges.Read);
+
+        // A different schema raises no alarm, so only the protocol's state shows it.
+        app.MapGet("/digests", (Node node) =>
+            string.Join(' ', node.GetState().StateCheck.Digests.Values
+            .Select(digest => $"{digest.Index}:{digest.Schema:x}:{digest.Value:x}")));
+    }
+}
