@@ -53,11 +53,14 @@ internal static class Election
         var next = state.CurrentTerm.Next;
         if (!SkipsToDate(state)) return next;
 
-        var atStart = state.Options.MinTerm.GetValueOrDefault();
-        var now = Math.Max(atStart + (ulong)state.Now.SinceStart.TotalMilliseconds, WallClocks.GetUnixTime(state));
+        var uptime = (ulong)state.Now.SinceStart.TotalMilliseconds;
+        var now = Math.Max(state.Options.MinTerm.GetValueOrDefault() + uptime, WallClocks.GetUnixTime(state));
 
         // Rounded, so that two candidates usually have the same term. Otherwise the loser would depose the winner.
         var rounded = now - now % (ulong)Math.Ceiling(state.Options.MinElectionTimeout.TotalMilliseconds);
+
+        // But never to a time before the start: a single voter is elected at once, and its previous process may have had that term.
+        var atStart = now - uptime;
         return new(Math.Max(next.Value, Math.Max(atStart, rounded)));
     }
 

@@ -27,6 +27,15 @@ public sealed class FirstTermTests
         Assert.Equal(Today, GetDay(WinPreVote(waiting)));
     }
 
+    [Fact]
+    public void Two_starts_within_one_election_timeout_have_different_terms()
+    {
+        var first = Start(Today);
+        var second = first.Process(new Input.WallClockChanged(GetNoon(Today) + TimeSpan.FromMilliseconds(10))).State;
+
+        Assert.Equal(Election.GetElectionTerm(first).Value + 10, Election.GetElectionTerm(second).Value);
+    }
+
     private static TimeSpan GetNoon(int day) => new(DateTime.UnixEpoch.AddDays(day + 0.5).Ticks);
 
     private static int GetDay(NodeState candidate) => TimeSpan.FromMilliseconds((long)candidate.CurrentTerm.Value).Days;
