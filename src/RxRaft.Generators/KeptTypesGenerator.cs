@@ -82,7 +82,7 @@ internal sealed class KeptTypesGenerator : IIncrementalGenerator
     {
         1 when ValueParts.GetItemTypes(collection).Contains(collection.TypeArguments[0], SymbolEqualityComparer.Default) =>
             "SequenceConverter",
-        2 when collection.Name.EndsWith("Dictionary", StringComparison.Ordinal) || collection.Name == "SortedList" => "DictionaryConverter",
+        2 when collection.Name.EndsWith("Dictionary", StringComparison.Ordinal) => "DictionaryConverter",
         _ => null,
     };
 

@@ -13,7 +13,7 @@ internal static class Program
 {
     private static int Main(string[] args)
     {
-        if (args is ["check"]) return Refusals.Check() + Sizes.Check();
+        if (args is ["check"]) return Refusals.Check() + Sizes.Check() + OldData.Check();
 
         var builder = WebApplication.CreateSlimBuilder(args);
         builder.Logging.AddFilter("Microsoft", LogLevel.Warning).AddSimpleConsole(format => format.SingleLine = true);

@@ -16,7 +16,7 @@ public sealed class SnapshotVerifierTests
         AssertAccepted((1.50m, decimal.Negate(0.00m), 1e-20m, -0.0, 0.1f, (Half)0.1, Int128.MaxValue, TimeOnly.MaxValue));
         AssertAccepted((new Uri("HTTP://A:80/a b/../%7e"), new Uri("../a", UriKind.Relative), new Version(1, 2)));
         AssertAccepted((JsonElement.Parse("[1.0, null, {}]"), new JsonObject { ["a"] = 1.50m, ["b"] = DateTime.UnixEpoch }));
-        AssertAccepted<(IReadOnlyDictionary<int, int>, IReadOnlyList<int>)>((new SortedList<int, int> { [1] = 2 }, [1]));
+        AssertAccepted<(IReadOnlyDictionary<int, int>, IReadOnlyList<int>)>((new SortedDictionary<int, int> { [1] = 2 }, [1]));
         AssertAccepted((ImmutableHashSet.Create(StringComparer.Ordinal, "a"), ImmutableQueue.Create(1, 2).Enqueue(3)));
     }
 

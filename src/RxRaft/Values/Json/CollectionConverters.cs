@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Collections.Frozen;
 using System.Collections.Generic;
 using System.Collections.Immutable;
@@ -44,16 +43,10 @@ internal sealed class CollectionConverters(bool writesKinds) : JsonConverterFact
     };
 
     private static readonly Type[] SortedClasses =
-    [
-        typeof(SortedSet<>), typeof(ImmutableSortedSet<>), typeof(SortedDictionary<,>), typeof(SortedList<,>),
-        typeof(ImmutableSortedDictionary<,>),
-    ];
+        [typeof(SortedSet<>), typeof(ImmutableSortedSet<>), typeof(SortedDictionary<,>), typeof(ImmutableSortedDictionary<,>)];
 
     private static readonly Type[] HashClasses =
-    [
-        typeof(System.Collections.Generic.HashSet<>), typeof(ImmutableHashSet<>), typeof(Dictionary<,>), typeof(OrderedDictionary<,>),
-        typeof(ConcurrentDictionary<,>), typeof(ImmutableDictionary<,>),
-    ];
+        [typeof(System.Collections.Generic.HashSet<>), typeof(ImmutableHashSet<>), typeof(Dictionary<,>), typeof(ImmutableDictionary<,>)];
 
     /// <summary>The types of <c>[JsonExtensionData]</c>, which does not work with a converter.</summary>
     private static readonly Type[] ExtensionData =

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Collections.Frozen;
 using System.Collections.Generic;
 using System.Collections.Immutable;
@@ -47,6 +46,7 @@ internal sealed record CollectionLabel(string Name, bool IgnoresCase = false, bo
 }
 
 /// <summary>Creates the lists, queues and sets that a <see cref="CollectionLabel"/> can name.</summary>
+/// <remarks>A native program has the code of each class for each type of item, so the tables leave out rare classes.</remarks>
 internal static class SequenceFactory<T>
 {
     private static readonly Dictionary<string, Func<List<T>, CollectionLabel, object>> ByName = new()
@@ -55,20 +55,13 @@ internal static class SequenceFactory<T>
         ["Array"] = (items, _) => items.ToArray(),
         [CollectionKind.SequenceName] = (items, _) => (IReadOnlyList<T>)[.. items],
         ["ReadOnlyCollection"] = (items, _) => items.AsReadOnly(),
-        ["Collection"] = (items, _) => new Collection<T>(items),
-        ["LinkedList"] = (items, _) => new LinkedList<T>(items),
-        ["Queue"] = (items, _) => new Queue<T>(items),
         ["ImmutableArray"] = (items, _) => items.ToImmutableArray(),
         ["ImmutableList"] = (items, _) => items.ToImmutableList(),
-        ["ImmutableQueue"] = (items, _) => ImmutableQueue.CreateRange(items),
         ["HashSet"] = (items, label) => items.ToHashSet(label.GetEquality<T>()),
         ["ImmutableHashSet"] = (items, label) => items.ToImmutableHashSet(label.GetEquality<T>()),
         ["FrozenSet"] = (items, label) => items.ToFrozenSet(label.GetEquality<T>()),
         ["SortedSet"] = (items, label) => new SortedSet<T>(items, label.GetOrder<T>()),
         ["ImmutableSortedSet"] = (items, label) => items.ToImmutableSortedSet(label.GetOrder<T>()),
-        ["LanguageExt.Seq"] = (items, _) => toSeq(items.ToArray()),
-        ["LanguageExt.Arr"] = (items, _) => toArray(items),
-        ["LanguageExt.Lst"] = (items, _) => new Lst<T>(items),
     };
 
     public static bool CanCreate(CollectionLabel label) => ByName.ContainsKey(label.Name);
@@ -86,12 +79,9 @@ internal static class DictionaryFactory<TKey, TValue> where TKey : notnull
     private static readonly Dictionary<string, Func<Dictionary<TKey, TValue>, CollectionLabel, IDictionary<TKey, TValue>>> ByName = new()
     {
         ["Dictionary"] = (items, label) => label.IgnoresCase ? new(items, label.GetEquality<TKey>()) : items,
-        ["OrderedDictionary"] = (items, label) => new OrderedDictionary<TKey, TValue>(items, label.GetEquality<TKey>()),
-        ["ConcurrentDictionary"] = (items, label) => new ConcurrentDictionary<TKey, TValue>(items, label.GetEquality<TKey>()),
         ["ImmutableDictionary"] = (items, label) => items.ToImmutableDictionary(label.GetEquality<TKey>()),
         ["FrozenDictionary"] = (items, label) => items.ToFrozenDictionary(label.GetEquality<TKey>()),
         ["SortedDictionary"] = (items, label) => new SortedDictionary<TKey, TValue>(items, label.GetOrder<TKey>()),
-        ["SortedList"] = (items, label) => new SortedList<TKey, TValue>(items, label.GetOrder<TKey>()),
         ["ImmutableSortedDictionary"] = (items, label) => items.ToImmutableSortedDictionary(label.GetOrder<TKey>()),
     };
 
