@@ -17,22 +17,35 @@ internal static class PublishedFigures
     private static readonly Cli.Option<int?> RepsOption =
         CommandOptions.CreateNumber<int>("--reps", "Runs of each system, as deployed and at full speed (3).");
 
-    public static Cli.Command CreateCommand() =>
-        new Cli.Command("all", "Measures all published figures, and writes the pages.") { RepsOption, DeployedCost.BaselineOption }
-            .RunsAsync(input => RunAsync(input.GetValue(RepsOption) ?? 3, input.GetValue(DeployedCost.BaselineOption)));
+    private static readonly Cli.Option<bool> DeployedOption =
+        CommandOptions.CreateFlag("--only-deployed", "Measure and write only the section 'As deployed'.");
 
-    private static async Task RunAsync(int turns, string? baseline)
+    public static Cli.Command CreateCommand() => new Cli.Command("all", "Measures all published figures, and writes the pages.")
+    {
+        RepsOption, DeployedOption, DeployedCost.BaselineOption,
+    }.RunsAsync(async input =>
     {
         if (!File.Exists(Page)) throw new UsageException("Run this in the root of the repository");
 
-        var setup = await DescribeSetupAsync();
-        var deployed = await DeployedCost.MeasureAsync(turns, baseline);
-        WriteSetup("**The last run has not ended, so these tables are from different builds.**");
-        Markdown.ReplaceSection(Page, "deployed", deployed.Table);
+        var turns = input.GetValue(RepsOption) ?? 3;
+        var setup = $"{await DescribeSetupAsync()} Runs of each system: **{turns}**.";
+        var redis = input.GetValue(DeployedOption) ? null : await DescribeRedisAsync();
+        WriteDeployed(await DeployedCost.MeasureAsync(turns, input.GetValue(DeployedCost.BaselineOption)), setup);
+        if (redis is not null) await WriteOthersAsync(turns, $"{setup} {redis}");
+    });
+
+    private static void WriteDeployed(DeployedCost deployed, string setup)
+    {
+        Markdown.ReplaceSection(Page, "deployed", $"{deployed.Table}\n\n{setup}");
         Markdown.ReplaceSection(Page, "subscribers", deployed.SubscriberTable);
         Markdown.ReplaceSection(FrontPage, "deployed", deployed.Summary);
         File.WriteAllText($"{Folder}/latency.svg", deployed.LatencyPlot);
         File.WriteAllText($"{Folder}/size.svg", deployed.SizePlot);
+    }
+
+    private static async Task WriteOthersAsync(int turns, string setup)
+    {
+        Markdown.ReplaceSection(Page, "setup", "**The last run has not ended, so these tables are from different builds.**");
         foreach (var name in Benchmarks)
         {
             var text = await ServiceProcess.Create(name == "service" ? [name, "--reps", $"{turns}"] : [name]).RunAsync();
@@ -41,13 +54,7 @@ internal static class PublishedFigures
             if (name == "service") Markdown.ReplaceSection(FrontPage, name, text);
         }
 
-        WriteSetup($"{setup} Runs of each system, as deployed and at full speed: **{turns}**.");
-    }
-
-    private static void WriteSetup(string text)
-    {
-        Markdown.ReplaceSection(Page, "setup", text);
-        Markdown.ReplaceSection(FrontPage, "setup", text);
+        Markdown.ReplaceSection(Page, "setup", setup);
     }
 
     /// <summary>Also finds a missing program, before much time is spent.</summary>
@@ -55,12 +62,16 @@ internal static class PublishedFigures
     {
         var commit = await Programs.Create("git", "describe", "--always", "--dirty").RunAsync();
         var etcd = await Programs.Create("etcd", "--version").RunAsync(package: "etcd-server");
-        var redis = await Programs.Create("redis-server", "--version").RunAsync(package: "redis-server");
-        await Programs.Create("go", "version").RunAsync(package: "golang-go golang-etcd-server-dev");
         return $"Measured on {DateTime.UtcNow:yyyy-MM-dd} at commit {commit}, on {Environment.ProcessorCount} cores with "
-            + $"{RuntimeInformation.OSDescription},\n{RuntimeInformation.FrameworkDescription}, etcd {GetVersion(etcd)} "
-            + $"and Redis {GetVersion(redis)}.";
-
-        static string GetVersion(string output) => output.Split(' ', '=', '\n').First(word => word is [>= '0' and <= '9', ..]);
+            + $"{RuntimeInformation.OSDescription},\n{RuntimeInformation.FrameworkDescription} and etcd {GetVersion(etcd)}.";
     }
+
+    /// <inheritdoc cref="DescribeSetupAsync"/>
+    private static async Task<string> DescribeRedisAsync()
+    {
+        await Programs.Create("go", "version").RunAsync(package: "golang-go golang-etcd-server-dev");
+        return $"Redis is {GetVersion(await Programs.Create("redis-server", "--version").RunAsync(package: "redis-server"))}.";
+    }
+
+    private static string GetVersion(string output) => output.Split(' ', '=', '\n').First(word => word is [>= '0' and <= '9', ..]);
 }
