@@ -1,4 +1,4 @@
-using System.Net;
+using Microsoft.EntityFrameworkCore;
 using RxRaft.Hosting;
 
 namespace Workers;
@@ -10,40 +10,38 @@ internal static class Hosts
     public static readonly LeaseOptions Leases = new() { Lifetime = TimeSpan.FromSeconds(6) };
 
     public static void AddNode(this IServiceCollection services, IConfiguration section) =>
-        services.AddRaft(section).AddWorkers().AddLocks().AddSettings();
+        services.AddRaft(section).AddWorkers().AddLocks().AddSettings().AddOperatorServer();
 
     public static void AddWorker(this IServiceCollection services, IConfiguration section, string name)
     {
-        services.AddRaftClient(section).AddWorkers(Leases).AddLocks(Leases).AddSettings();
-        services.AddJobOptions();
+        services.AddRaftClient(section).AddWorkers(Leases).AddLocks(Leases).AddSettings()
+            .AddJob<Cleanup>("cleanup", "* * * * *");
+        services.AddBillingOptions();
         services.AddHostedService(provider => ActivatorUtilities.CreateInstance<QueueWorker>(provider, name));
         services.AddHostedService(provider => ActivatorUtilities.CreateInstance<Reporter>(provider, name));
     }
 
-    public static void AddJobOptions(this IServiceCollection services) =>
-        services.AddOptions<JobOptions>().BindConfiguration("Jobs").ValidateDataAnnotations();
+    public static void AddBillingOptions(this IServiceCollection services) =>
+        services.AddOptions<BillingOptions>().BindConfiguration("Billing").ValidateDataAnnotations();
+
+    public static void AddDatabase(this IServiceCollection services, IConfiguration settings) =>
+        services.AddDbContextFactory<BillingDb>(options =>
+        {
+            if (settings["Postgres"] is { } connection) options.UseNpgsql(connection);
+            else options.UseSqlite($"Data Source={settings["Database"]};Pooling=false");
+        });
 
     public static IHost CreateNode(string[] args)
     {
-        var builder = WebApplication.CreateBuilder(args);
+        var builder = Host.CreateApplicationBuilder(args);
         builder.Services.AddNode(builder.Configuration.GetSection("Raft"));
-        builder.UseRaftEarlyStart();        // the host waits for the settings, and operators must reach it without a quorum
-
-        // Only for a trial on this machine. The sample RxRaft.Samples.FeatureFlags shows how to authenticate operators.
-        builder.Services.AddAuthorizationBuilder().AddPolicy("local", policy => policy.RequireAssertion(context =>
-            context.Resource is HttpContext { Connection.RemoteIpAddress: { } caller } && IPAddress.IsLoopback(caller)));
-
-        var app = builder.Build();
-        app.MapRaft(new() { OperatorPolicy = "local" });
-        app.MapRaftDashboard(new() { OperatorPolicy = "local" });
-        return app;
+        return builder.Build();
     }
 
     public static IHost CreateWorker(string[] args)
     {
         var builder = Host.CreateApplicationBuilder(args);
-        var database = builder.Configuration["Database"] ?? "jobs.db";
-        builder.Services.AddSingleton(_ => new JobTable(database));
+        builder.Services.AddDatabase(builder.Configuration);
         builder.Services.AddWorker(builder.Configuration.GetSection("Raft"), builder.Configuration["Name"] ?? Environment.MachineName);
         return builder.Build();
     }

@@ -1,7 +1,7 @@
 using Workers;
 
 var settings = new ConfigurationBuilder().AddCommandLine(args).Build();
-if (settings["Role"] is not { } role) return await ControlPage.RunAsync(settings["Port"] ?? "5200");
+if (settings["Role"] is not { } role) return await ControlPage.RunAsync(settings["Port"] ?? "5200", settings["Postgres"]);
 
 var host = role == "node" ? Hosts.CreateNode(args) : Hosts.CreateWorker(args);
 

@@ -1,10 +1,12 @@
+using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.Options;
 using RxRaft.Hosting;
 
 namespace Workers;
 
-/// <summary>Works on its share of twelve queues. Each queue is a partition, so it has one worker at a time.</summary>
-internal sealed class QueueWorker(string name, RaftWorkers workers, IOptionsMonitor<JobOptions> options, JobTable table, TimeProvider time)
+/// <summary>Writes the invoices for its share of twelve endless queues of orders. Each queue is a partition.</summary>
+internal sealed class QueueWorker(
+    string name, RaftWorkers workers, IOptionsMonitor<BillingOptions> options, IDbContextFactory<BillingDb> databases, TimeProvider time)
     : BackgroundService
 {
     public const string Group = "queues";
@@ -18,13 +20,32 @@ internal sealed class QueueWorker(string name, RaftWorkers workers, IOptionsMoni
 
     private async Task WorkAsync(OwnedPartition queue, CancellationToken stop)
     {
-        while (!stop.IsCancellationRequested)
+        var fence = new Fence($"queue {queue.Number}", queue.FencingToken);
+        await using var db = await databases.CreateDbContextAsync(stop);
+        try
         {
-            // Stands for work that cannot be interrupted. It must be short: after the loss of a lease, it has 5 % of the lifetime.
-            await Task.Delay(TimeSpan.FromMilliseconds(250), time, CancellationToken.None);
-
-            // The process may have been paused since the check above. No check can exclude that, but the table can.
-            table.Add($"queue {queue.Number}", options.CurrentValue.BatchSize, name, queue.FencingToken);
+            await fence.ClaimAsync(db, stop);
+            while (!stop.IsCancellationRequested) await InvoiceBatchAsync(db, fence, stop);
         }
+        catch (FencedException)
+        {
+            await db.CountRejectionAsync(fence.Name);
+            throw;
+        }
+    }
+
+    private async Task InvoiceBatchAsync(BillingDb db, Fence fence, CancellationToken stop)
+    {
+        db.ChangeTracker.Clear();
+        var progress = await db.GetProgressAsync(fence.Name, stop);
+
+        // Stands for work that cannot be interrupted. It must be short: after the loss of a lease, it has 5 % of the lifetime.
+        await Task.Delay(TimeSpan.FromMilliseconds(250), time, CancellationToken.None);
+        progress.Worker = name;
+        for (var i = 0; i < options.CurrentValue.BatchSize; i++)
+            db.Invoices.Add(new(fence.Name, Order: ++progress.Done, time.GetUtcNow().UtcDateTime));
+
+        // The process may have been paused since it has read. No check of its own can exclude that, but the database can.
+        await fence.SaveChangesAsync(db, CancellationToken.None);
     }
 }

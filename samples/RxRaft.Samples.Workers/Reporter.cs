@@ -1,9 +1,12 @@
+using Microsoft.EntityFrameworkCore;
 using RxRaft.DistributedLock;
 
 namespace Workers;
 
 /// <summary>Every worker adds to one shared report from time to time. A lock lets one at a time do that.</summary>
-internal sealed class Reporter(string name, RaftLockProvider locks, JobTable table, TimeProvider time) : BackgroundService
+internal sealed partial class Reporter(
+    string name, RaftLockProvider locks, IDbContextFactory<BillingDb> databases, TimeProvider time, ILogger<Reporter> logger)
+    : BackgroundService
 {
     public const string Report = "report";
 
@@ -13,8 +16,27 @@ internal sealed class Reporter(string name, RaftLockProvider locks, JobTable tab
         while (await timer.WaitForNextTickAsync(stoppingToken))
         {
             await using var handle = await locks.CreateLock(Report).AcquireAsync(cancellationToken: stoppingToken);
-            await Task.Delay(TimeSpan.FromSeconds(1), time, stoppingToken);         // the work
-            if (!handle.HandleLostToken.IsCancellationRequested) table.Add(Report, 1, name, handle.FencingToken);
+            try
+            {
+                await AddAsync(new(Report, handle.FencingToken), stoppingToken);
+            }
+            catch (Exception failure) when (!stoppingToken.IsCancellationRequested)
+            {
+                LogFailure(failure);        // unlike work on a partition, this has no supervisor: an exception would stop the host
+            }
         }
     }
+
+    private async Task AddAsync(Fence fence, CancellationToken stop)
+    {
+        await using var db = await databases.CreateDbContextAsync(stop);
+        await fence.ClaimAsync(db, stop);
+        var report = await db.GetProgressAsync(Report, stop);
+        await Task.Delay(TimeSpan.FromSeconds(1), time, stop);      // the work
+        (report.Worker, report.Done) = (name, report.Done + 1);
+        await fence.SaveChangesAsync(db, stop);
+    }
+
+    [LoggerMessage(LogLevel.Warning, "The report was not saved")]
+    private partial void LogFailure(Exception failure);
 }

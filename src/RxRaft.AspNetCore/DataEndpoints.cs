@@ -60,13 +60,13 @@ internal sealed class DataEndpoints(RaftOperations operations)
             .ToImmutableList();
         if (writes.IsEmpty) throw new BadHttpRequestException("The body changes nothing: name the keys in its member set");
 
-        return await ApplyAsync(new SettingsCommand.Change([.. ToSettings(body!.If)], writes, GetAuthor(request)), aborted)
+        return await ApplyAsync(new SettingsCommand.Change([.. ToSettings(body!.If)], writes, AuditLog.GetAuthor(request)), aborted)
             .ConfigureAwait(false);
     }
 
     public Task<IResult> UndoSettings(string revision, HttpRequest request, CancellationToken aborted) =>
         long.TryParse(revision, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-            ? ApplyAsync(new SettingsCommand.Undo(number, GetAuthor(request)), aborted)
+            ? ApplyAsync(new SettingsCommand.Undo(number, AuditLog.GetAuthor(request)), aborted)
             : throw new BadHttpRequestException("The revision is no number: name one that the history shows");
 
     public async Task<IResult> RevokeLease(HttpRequest request, CancellationToken aborted)
@@ -80,11 +80,10 @@ internal sealed class DataEndpoints(RaftOperations operations)
         return await new RaftEndpoints(operations).GetStatus(aborted).ConfigureAwait(false);
     }
 
-    /// <remarks>A policy may also accept a caller without a name, such as one with a token.</remarks>
-    private static string GetAuthor(HttpRequest request)
+    public async Task<IResult> ForgetJob(string name, CancellationToken aborted)
     {
-        var name = request.HttpContext.User.Identity?.Name ?? "an operator";
-        return request.HttpContext.Connection.RemoteIpAddress is { } address ? $"{name} at {address}" : name;
+        await operations.ForgetJobAsync(name, aborted).ConfigureAwait(false);
+        return await new RaftEndpoints(operations).GetStatus(aborted).ConfigureAwait(false);
     }
 
     private static IEnumerable<Setting> ToSettings(Dictionary<string, string?>? values) =>

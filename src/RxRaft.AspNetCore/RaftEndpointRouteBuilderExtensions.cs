@@ -75,7 +75,8 @@ public static class RaftEndpointRouteBuilderExtensions
         status.Finally(endpoint => StatusMetadata.AddOrUpdate(operations, new(endpoint.Metadata)));
 
         // No change is a POST, because a form on another site could send that with the cookies of an operator.
-        var restricted = all.MapGroup("").AddEndpointFilter(PolicyFilter.Create(app.ServiceProvider, options.OperatorPolicy));
+        var restricted = all.MapGroup("").AddEndpointFilter(PolicyFilter.Create(app.ServiceProvider, options.OperatorPolicy))
+            .AddEndpointFilter(new AuditLog(app.ServiceProvider.GetRequiredService<ILoggerFactory>()));
         MapData(new(operations), all, restricted, PolicyFilter.Create(app.ServiceProvider, options.PartsPolicy));
         restricted.MapPut("members/{id}", endpoints.AddMember).Accepts<AddMemberRequest>(isOptional: true, "application/json", "*/*")
             .Describe("AddRaftMember", "Adds a running node as a voter or learner, or changes its address.", 400, 409, 504);
@@ -253,6 +254,8 @@ public static class RaftEndpointRouteBuilderExtensions
             .Produces<System.IO.Stream>(contentType: "application/octet-stream").ProducesProblem(409);
         restricted.MapPut("revocation", data.RevokeLease).Accepts<RevokeRequest>("application/json", "*/*")
             .Describe("RevokeRaftLease", "Ends the lease of a lock or of a worker.", 400, 409, 504);
+        restricted.MapDelete("jobs/{name}", data.ForgetJob)
+            .Describe("ForgetRaftJob", "Removes what the cluster remembers of a job.", 409, 504);
         restricted.MapGet("settings", data.GetSettings).WithName("GetRaftSettings")
             .WithSummary("Reads all settings.").Produces<Dictionary<string, string>>().ProducesProblem(409);
         restricted.MapPatch("settings", data.ChangeSettings).Accepts<ChangeSettingsRequest>("application/json", "*/*")

@@ -119,7 +119,9 @@ internal sealed class RaftEndpoints(RaftOperations operations)
         var contract = EndpointJson.Default.Options.GetContract<T>();
         try
         {
-            return length == 0 ? null : JsonSerializer.Deserialize(body.AsSpan(0, length), contract);
+            var parsed = length == 0 ? null : JsonSerializer.Deserialize(body.AsSpan(0, length), contract);
+            AuditLog.RecordBody(request, parsed);
+            return parsed;
         }
         catch (JsonException failure)
         {

@@ -20,7 +20,11 @@ internal sealed record TransferLeadershipRequest(ulong? Id = null);
 /// <param name="Replace">The sections that are emptied first. What other sources have in them is hidden.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record ChangeSettingsRequest(
-    Dictionary<string, string?>? Set = null, Dictionary<string, string?>? If = null, string[]? Replace = null);
+    Dictionary<string, string?>? Set = null, Dictionary<string, string?>? If = null, string[]? Replace = null)
+{
+    /// <summary>For the log, so without the values, which may be secret.</summary>
+    public override string ToString() => string.Join(", ", [.. (Set ?? []).Keys, .. Replace ?? []]);
+}
 
 /// <summary>The body of <c>PUT /raft/revocation</c>.</summary>
 /// <param name="Part">Such as <c>locks</c> or <c>workers</c>.</param>

@@ -31,6 +31,7 @@ public static class InMemoryRaftExtensions
             options.DataDirectory = null;
             options.AllowInMemoryStorage = true;
             options.Journal = null;
+            options.OperatorListen = null;
             options.StopHostOnFailure = false;      // it would set the exit code of the test runner
 
             // With the priority 0, the only node would run no leader work.

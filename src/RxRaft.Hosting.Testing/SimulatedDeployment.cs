@@ -23,6 +23,7 @@ internal sealed record SimulatedDeployment(string Name, IReadOnlyList<NodeId> No
     {
         options.Listen = $"0.0.0.0:{ClientNetwork.Port}";
         options.Journal = null;
+        options.Clients.Clear();                // simulated clients have no names
         options.Tls = null;
         options.AllowPlaintext = true;
         options.StopHostOnFailure = false;      // a halt ends the process anyway

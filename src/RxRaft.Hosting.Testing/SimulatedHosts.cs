@@ -32,6 +32,8 @@ internal sealed class SimulatedHosts(
         return hosts;
     }
 
+    public TimeSpan DateOffset => VirtualProcess.GetDateOffset(Cluster.Scheduler);
+
     public INodeHost Create(SimulatedNode node) => new SimulatedHost(this, node, register);
 
     /// <summary>Creates an application. It is kept also when it is dead, so that no finalizer runs its code during the test.</summary>

@@ -30,7 +30,12 @@ public static class LeasePartExtensions
             throw new ArgumentException(
                 $"The part '{part.Name}' cannot have leases: implement ILeaseStateMachine, with 3 to 100 renewals", nameof(part));
 
-        var registration = new Registration<TState, TCommand, TResult>(part, machine, options ?? new());
+        var guarded = new RaftPart<TState, TCommand, TResult>(part.Name, machine, part.Queries)
+        {
+            Describe = part.Describe,
+            Admit = (command, client) => machine.IsAllowed(command, client.Owns) ? command : client.RefuseForeignLease(),
+        };
+        var registration = new Registration<TState, TCommand, TResult>(guarded, machine, options ?? new());
         if (builder is RaftBuilder) registration.AddToNode(builder);
         else registration.AddToClient(builder);
         return builder;
@@ -43,7 +48,8 @@ public static class LeasePartExtensions
         {
             var process = provider.GetRequiredService<RaftProcess>();
             var client = (RaftClient<TState, TCommand, TResult>)provider.GetRequiredService<IRaftClient<TState, TCommand, TResult>>();
-            return CreateKeeper(LeaseConnection.ForRemote(client, machine, process.LeaseScheduler), process, options);
+            var connection = LeaseConnection.ForRemote(client, machine, process.LeaseScheduler);
+            return CreateKeeper(connection, client.Sender.Pool.Ids.Create(), process, options);
         });
 
         public void AddToNode(RaftClusterBuilder builder) => builder.AddPart(part).Services
@@ -68,13 +74,14 @@ public static class LeasePartExtensions
             var monitor = provider.GetRequiredService<LeaseMonitor<TState, TCommand, TResult>>();
             var nodeBound = provider.GetRequiredService<IOptions<RaftOptions>>().Value.Protocol.ClockDriftBound;
             var connection = LeaseConnection.Create(monitor.RenewAtLeaderAsync, ProposeAsync, machine, process.LeaseScheduler);
-            return CreateKeeper(connection, process, options with { ClockDriftBound = Math.Max(options.ClockDriftBound, nodeBound) });
+            var leases = options with { ClockDriftBound = Math.Max(options.ClockDriftBound, nodeBound) };
+            return CreateKeeper(connection, process.CreateId(), process, leases);
 
             Task<TResult> ProposeAsync(TCommand command, CancellationToken cancellationToken) =>
                 host.Node.GetPart(part).ProposeInternalAsync(command, cancellationToken);
         }
 
-        private LeaseKeeper CreateKeeper(LeaseConnection connection, RaftProcess process, LeaseOptions leases) =>
-            new(connection, process.CreateId(), process.Name, leases, machine.RenewalsPerLifetime, process.LeaseScheduler);
+        private LeaseKeeper CreateKeeper(LeaseConnection connection, Guid holder, RaftProcess process, LeaseOptions leases) =>
+            new(connection, holder, process.Name, leases, machine.RenewalsPerLifetime, process.LeaseScheduler);
     }
 }

@@ -2,6 +2,7 @@ using System.Collections.Generic;
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using static System.Diagnostics.CodeAnalysis.DynamicallyAccessedMemberTypes;
 
 namespace RxRaft.Hosting;
 
@@ -14,11 +15,27 @@ public class RaftBuilder : RaftClusterBuilder
     /// <typeparam name="T">
     /// Resolved anew for each run, in its own scope. Registered as scoped unless the application has registered it before.
     /// </typeparam>
-    public RaftBuilder AddLeaderService<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] T>()
+    /// <remarks>For a service that may run at any node, or in remote clients, use <see cref="AddSingletonService{T}"/>.</remarks>
+    public RaftBuilder AddLeaderService<[DynamicallyAccessedMembers(PublicConstructors)] T>()
         where T : class, ILeaderService
     {
         Services.TryAddScoped<T>();
         Services.AddHostedService<LeaderServiceHost<T>>();
+        return this;
+    }
+
+    /// <inheritdoc/>
+    public override RaftBuilder AddSingletonService<[DynamicallyAccessedMembers(PublicConstructors)] T>(string name)
+    {
+        base.AddSingletonService<T>(name);
+        return this;
+    }
+
+    /// <inheritdoc/>
+    public override RaftBuilder AddJob<[DynamicallyAccessedMembers(PublicConstructors)] T>(
+        string name, string cron, TimeZoneInfo? timeZone = null, TimeSpan? maxDuration = null)
+    {
+        base.AddJob<T>(name, cron, timeZone, maxDuration);
         return this;
     }
 
@@ -69,7 +86,7 @@ public sealed class RaftBuilder<TState, TCommand, TResult> : RaftBuilder
     /// done before <see cref="RaftOperations.StartOutboxAsync"/>. The host does not start if two outboxes have the same name.
     /// </remarks>
     public RaftBuilder<TState, TCommand, TResult> AddOutbox<
-        TItem, [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler>(
+        TItem, [DynamicallyAccessedMembers(PublicConstructors)] THandler>(
         Func<TState, Outbox<TItem>?> pending, Func<string, TCommand> done, OutboxOptions? options = null)
         where THandler : class, IOutboxHandler<TItem>
     {
@@ -79,9 +96,25 @@ public sealed class RaftBuilder<TState, TCommand, TResult> : RaftBuilder
 
     /// <inheritdoc cref="RaftBuilder.AddLeaderService{T}"/>
     public new RaftBuilder<TState, TCommand, TResult> AddLeaderService<
-        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] T>() where T : class, ILeaderService
+        [DynamicallyAccessedMembers(PublicConstructors)] T>() where T : class, ILeaderService
     {
         base.AddLeaderService<T>();
+        return this;
+    }
+
+    /// <inheritdoc/>
+    public override RaftBuilder<TState, TCommand, TResult> AddSingletonService<[DynamicallyAccessedMembers(PublicConstructors)] T>(
+        string name)
+    {
+        base.AddSingletonService<T>(name);
+        return this;
+    }
+
+    /// <inheritdoc/>
+    public override RaftBuilder<TState, TCommand, TResult> AddJob<[DynamicallyAccessedMembers(PublicConstructors)] T>(
+        string name, string cron, TimeZoneInfo? timeZone = null, TimeSpan? maxDuration = null)
+    {
+        base.AddJob<T>(name, cron, timeZone, maxDuration);
         return this;
     }
 

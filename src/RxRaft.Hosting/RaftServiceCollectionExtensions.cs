@@ -133,32 +133,35 @@ public static class RaftServiceCollectionExtensions
     /// Adds a health check that fails unless the node takes part in its cluster: it is a member, completes a linearizable read, and
     /// is not stopping. Such a node is degraded if it is a learner, has an alarm, or exceeds a limit in <see cref="RaftHealthOptions"/>.
     /// In a process without a node, it fails unless each client of <c>AddRaftClient</c> reaches a node that has a leader and
-    /// applies commands. It is degraded while that node reports that commands are rejected or wait.
+    /// applies commands, by default as <see cref="HealthStatus.Degraded"/>. It is also degraded while commands are rejected or wait.
     /// Do not restart a process because of this check: see <see cref="AddRaftLiveness"/>.
     /// </summary>
     /// <param name="builder">The health checks of the application.</param>
     /// <param name="name">Name of the health check.</param>
-    /// <param name="failureStatus">Status to report if the node does not take part.</param>
+    /// <param name="failureStatus">
+    /// By default unhealthy at a node, and degraded in a process without one. An outage of the cluster would otherwise take all replicas
+    /// of a service out of its load balancer, also for requests that do not need the cluster.
+    /// </param>
     /// <param name="tags">Tags to filter health checks.</param>
     public static IHealthChecksBuilder AddRaft(
-        this IHealthChecksBuilder builder, string name = "raft", HealthStatus failureStatus = HealthStatus.Unhealthy,
-        params string[] tags)
+        this IHealthChecksBuilder builder, string name = "raft", HealthStatus? failureStatus = null, params string[] tags)
     {
         ArgumentNullException.ThrowIfNull(builder);
         return builder.Add(new HealthCheckRegistration(name, Create, failureStatus, tags));
 
-        static IHealthCheck Create(IServiceProvider provider) => provider.GetService<RaftHost>() is null
-            ? ActivatorUtilities.CreateInstance<ClientHealthCheck>(provider)
+        IHealthCheck Create(IServiceProvider provider) => provider.GetService<RaftHost>() is null
+            ? new ClientHealthCheck(provider.GetServices<RegisteredClient>(), failureStatus ?? HealthStatus.Degraded)
             : ActivatorUtilities.CreateInstance<RaftHealthCheck>(provider);
     }
 
     /// <summary>
     /// Adds the check for load balancers and rolling restarts, with the name <c>raft-ready</c> and the tag <c>ready</c>. It is the check of
-    /// <see cref="AddRaft(IHealthChecksBuilder, string, HealthStatus, string[])"/>.
+    /// <see cref="AddRaft(IHealthChecksBuilder, string, HealthStatus?, string[])"/>.
     /// </summary>
     /// <param name="builder">The health checks of the application.</param>
-    public static IHealthChecksBuilder AddRaftReadiness(this IHealthChecksBuilder builder) =>
-        builder.AddRaft("raft-ready", HealthStatus.Unhealthy, "ready");
+    /// <param name="failureStatus">By default unhealthy at a node, and degraded in a process without one.</param>
+    public static IHealthChecksBuilder AddRaftReadiness(this IHealthChecksBuilder builder, HealthStatus? failureStatus = null) =>
+        builder.AddRaft("raft-ready", failureStatus, "ready");
 
     /// <summary>
     /// Adds the check that says whether the process needs a restart, with the name <c>raft-live</c> and the tag <c>live</c>. It is

@@ -15,10 +15,16 @@ public static class RaftWorkersExtensions
     /// <summary>Adds the part <c>workers</c>. Services can then inject <see cref="RaftWorkers"/>. Every node must call this.</summary>
     /// <param name="builder">From <c>AddRaft</c> or <c>AddRaftClient</c>.</param>
     /// <param name="options">For the members in this process; null for the defaults.</param>
-    /// <exception cref="InvalidOperationException">The workers were already added.</exception>
+    /// <exception cref="InvalidOperationException">There are options, but the workers were already added.</exception>
     /// <remarks>The members of the process leave their groups as soon as the host begins to stop.</remarks>
     public static TBuilder AddWorkers<TBuilder>(this TBuilder builder, LeaseOptions? options = null) where TBuilder : RaftClusterBuilder
     {
+        ArgumentNullException.ThrowIfNull(builder);
+        if (builder.HasWorkers && options is not null)
+            throw new InvalidOperationException("The workers were already added: pass their options once, before any job or singleton");
+        if (builder.HasWorkers) return builder;
+
+        builder.HasWorkers = true;
         builder.AddLeasePart(WorkersPart.Instance, options).Services.AddSingleton(CreateWorkers).AddHostedService<Shutdown>();
         if (builder is RaftBuilder) builder.Services.AddHostedService<Monitoring>();
         builder.Services.AddHealthChecks().AddCheck<HealthCheck>("raft-workers", tags: ["ready"]);

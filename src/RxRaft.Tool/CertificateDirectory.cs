@@ -65,26 +65,23 @@ internal sealed class CertificateDirectory(string directory, ClusterName cluster
             : authority;
     }
 
-    /// <summary>Creates or replaces the certificate and the key of a node. It expires with the authority at the latest.</summary>
-    /// <param name="node">Null for the certificate of remote clients.</param>
-    public IssuedCertificate Issue(X509Certificate2 authority, NodeId? node, int days)
+    /// <summary>Creates or replaces a certificate and its key. It expires with the authority at the latest.</summary>
+    public IssuedCertificate Issue(X509Certificate2 authority, CertificateSubject subject, int days)
     {
-        var (name, file, uri) = node is { } id
-            ? ($"{id}", $"node-{id.Value}", NodeCertificate.GetUriName(cluster, id))
-            : ("client", "client", NodeCertificate.GetClientUriName(cluster));
+        var (name, file, uris, isNode) = subject;
+        OidCollection usages = [new(CertificateUsage.Client.Oid)];
+        if (isNode) usages.Add(new(CertificateUsage.Server.Oid));
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = CreateRequest(name, key, X509KeyUsageFlags.DigitalSignature);
-        request.CertificateExtensions.Add(NodeCertificate.CreateAlternativeName(uri));
+        request.CertificateExtensions.Add(NodeCertificate.CreateAlternativeNames(uris));
         request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForEndEntity());
-        request.CertificateExtensions.Add(
-            new X509EnhancedKeyUsageExtension([new(CertificateUsage.Server.Oid), new(CertificateUsage.Client.Oid)], critical: false));
+        request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension(usages, critical: false));
         if (authority.Extensions.OfType<X509SubjectKeyIdentifierExtension>().FirstOrDefault() is { } issuerKey)
             request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromSubjectKeyIdentifier(issuerKey));
 
         DateTimeOffset[] starts = [now - ClockTolerance, authority.NotBefore], ends = [now.AddDays(days), authority.NotAfter];
         using var certificate = request.Create(authority, starts.Max(), ends.Min(), RandomNumberGenerator.GetBytes(16));
-        var issued = new IssuedCertificate(
-            node?.Value, GetPath($"{file}.pem"), GetPath($"{file}.key"), certificate.NotAfter.ToUniversalTime());
+        var issued = new IssuedCertificate(name, GetPath($"{file}.pem"), GetPath($"{file}.key"), certificate.NotAfter.ToUniversalTime());
         ReplaceFile(issued.PrivateKeyPath, key.ExportPkcs8PrivateKeyPem(), isSecret: true);
         ReplaceFile(issued.CertificatePath, certificate.ExportCertificatePem(), isSecret: false);
         return issued;
@@ -118,5 +115,8 @@ internal sealed class CertificateDirectory(string directory, ClusterName cluster
     }
 }
 
-/// <summary>The files of one node, or without an id those of remote clients.</summary>
-internal sealed record IssuedCertificate(ulong? Id, string CertificatePath, string PrivateKeyPath, DateTimeOffset Expires);
+/// <summary>A node, several nodes, or a client.</summary>
+/// <param name="File">The name of its files, without the extension.</param>
+internal sealed record CertificateSubject(string Name, string File, string[] Uris, bool IsNode);
+
+internal sealed record IssuedCertificate(string Name, string CertificatePath, string PrivateKeyPath, DateTimeOffset Expires);

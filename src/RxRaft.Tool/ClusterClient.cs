@@ -100,7 +100,8 @@ internal sealed class ClusterClient(HttpClient http, Uri[] urls, TimeSpan maxWai
         catch (HttpRequestException failure) when (failure is { HttpRequestError: HttpRequestError.SecureConnectionError }
             or { InnerException: ConnectFailedException { Failures.Head: { Step: ConnectStep.Tls, Error: ConnectError.Rejected } } })
         {
-            throw CreateFailure(request, $"failed in TLS ({failure.GetBaseException().Message}); a private authority needs --ca");
+            throw CreateFailure(request, $"failed in TLS ({failure.GetBaseException().Message}); a private authority needs --ca, "
+                + "and the operator server of a node also --cert and --key");
         }
         catch (Exception failure) when (failure is HttpRequestException or IOException)
         {

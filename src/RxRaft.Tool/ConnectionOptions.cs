@@ -10,8 +10,8 @@ namespace RxRaft.Tool;
 internal static class ConnectionOptions
 {
     private const string Url = "--url", TokenFile = "--token-file", Authority = "--ca", Plaintext = "--allow-plaintext";
-    private const string MaxWait = "--timeout";
-    private const string SampleUrls = "http://127.0.0.1:5001,http://127.0.0.1:5002,http://127.0.0.1:5003";
+    private const string MaxWait = "--timeout", Certificate = "--cert", Key = "--key";
+    private const string SampleUrls = "127.0.0.1:5001,127.0.0.1:5002,127.0.0.1:5003";
 
     public static Command WithConnectionOptions(this Command command)
     {
@@ -21,7 +21,9 @@ internal static class ConnectionOptions
                 + "Default: RXRAFT_URL, or ports 5001 to 5003 of this machine.",
         });
         command.Add(new Option<string>(TokenFile) { HelpName = "file", Description = "Holds the bearer token. Default: RXRAFT_TOKEN." });
-        command.Add(new Option<string>(Authority) { HelpName = "file", Description = "The authorities to trust for HTTPS, as PEM." });
+        command.Add(new Option<string>(Authority) { HelpName = "file", Description = "The authorities to trust. Default: RXRAFT_CA." });
+        command.Add(new Option<string>(Certificate) { HelpName = "file", Description = "Names the operator. Default: RXRAFT_CERT." });
+        command.Add(new Option<string>(Key) { HelpName = "file", Description = "The key of that certificate. Default: RXRAFT_KEY." });
         command.Add(new Option<bool>(Plaintext) { Description = "Send the token to another machine without HTTPS." });
         command.Add(new Option<ulong?>(MaxWait)
         {
@@ -41,7 +43,12 @@ internal static class ConnectionOptions
     public static ClusterClient Connect(this ParseResult input)
     {
         var given = input.GetValue<string[]>(Url) is [_, ..] values ? values : [GetVariable("RXRAFT_URL") ?? SampleUrls];
-        var urls = CommandExtensions.SplitValues(given).DefaultIfEmpty("").Select(ParseUrl).ToArray();
+        var authority = input.GetValue<string>(Authority) ?? GetVariable("RXRAFT_CA");
+        var certificate = OperatorCertificate.Load(
+            input.GetValue<string>(Certificate) ?? GetVariable("RXRAFT_CERT"), input.GetValue<string>(Key) ?? GetVariable("RXRAFT_KEY"),
+            authority);
+        var scheme = certificate is null ? "http" : "https";
+        var urls = CommandExtensions.SplitValues(given).DefaultIfEmpty("").Select(text => ParseUrl(text, scheme)).ToArray();
         var token = (input.GetValue<string>(TokenFile) is { } file ? File.ReadAllText(file) : GetVariable("RXRAFT_TOKEN"))?.Trim();
         if (token is not null && (token == "" || token.AsSpan().ContainsAnyExceptInRange('!', '~')))
             throw new ToolException(ExitCode.Usage, $"The token must be one word of ASCII characters: check {TokenFile} or RXRAFT_TOKEN");
@@ -53,8 +60,9 @@ internal static class ConnectionOptions
 
         // A redirect usually leads to a login page, and a proxy would see the token of a local request.
         var handler = new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = !urls.Any(url => url.IsLoopback) };
-        if (input.GetValue<string>(Authority) is { } authority) handler.SslOptions.CertificateChainPolicy = LoadAuthorities(authority);
-        handler.UseDialer(SocketNetwork.Default);
+        if (authority is not null) handler.SslOptions.CertificateChainPolicy = LoadAuthorities(authority);
+        if (certificate is not null) handler.UseProxy = false;      // through a proxy, the handler would not show it
+        handler.UseDialer(SocketNetwork.Default, certificate);
 
         var http = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
         if (token is not null) http.DefaultRequestHeaders.Authorization = new("Bearer", token);
@@ -66,8 +74,8 @@ internal static class ConnectionOptions
     private static string? GetVariable(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
 
     /// <summary>Returns the address of the status. Without a path, that is /raft.</summary>
-    private static Uri ParseUrl(string text) =>
-        Uri.TryCreate(text.Contains("://", StringComparison.Ordinal) ? text : $"http://{text}", UriKind.Absolute, out var url)
+    private static Uri ParseUrl(string text, string scheme) =>
+        Uri.TryCreate(text.Contains("://", StringComparison.Ordinal) ? text : $"{scheme}://{text}", UriKind.Absolute, out var url)
         && url is { Scheme: "http" or "https", Query: "", Fragment: "", UserInfo: "" }
             ? new UriBuilder(url) { Path = url.AbsolutePath == "/" ? "/raft" : url.AbsolutePath.TrimEnd('/') }.Uri
             : throw new ToolException(ExitCode.Usage, $"'{text}' is not the address of a service: write it like https://db-1:8443");

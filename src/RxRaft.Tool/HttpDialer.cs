@@ -14,7 +14,7 @@ internal static class HttpDialer
     /// <summary>Below the time that the tool waits for a status, so that its error can name the step.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(4);
 
-    public static void UseDialer(this SocketsHttpHandler handler, SocketNetwork network) =>
+    public static void UseDialer(this SocketsHttpHandler handler, SocketNetwork network, OperatorCertificate? own = null) =>
         handler.ConnectCallback = async (context, cancellationToken) =>
         {
             var (name, url) = (context.DnsEndPoint, context.InitialRequestMessage.RequestUri!);
@@ -26,25 +26,28 @@ internal static class HttpDialer
                 {
                     TargetHost = url.IdnHost,
                     CertificateChainPolicy = handler.SslOptions.CertificateChainPolicy,
+                    ClientCertificateContext = own?.Context,
                 }
                 : null;
-            return await network.ConnectOnceAsync<Stream>(address, Timeout, dialed => Open(dialed, tls), cancellationToken);
+            return await network.ConnectOnceAsync<Stream>(address, Timeout, dialed => Open(dialed, tls, own), cancellationToken);
         };
 
-    private static void Open(DialedSocket<Stream> dialed, SslClientAuthenticationOptions? tls)
+    private static void Open(DialedSocket<Stream> dialed, SslClientAuthenticationOptions? tls, OperatorCertificate? own)
     {
         var stream = ((TcpSocket)dialed.Socket).ToStream();
         if (tls is null) dialed.Succeed(stream);
-        else _ = AuthenticateAsync(dialed, new(stream), tls);
+        else _ = AuthenticateAsync(dialed, new(stream), tls, own);
     }
 
     /// <remarks>The dialer ends a handshake that it no longer needs by closing the socket.</remarks>
-    private static async Task AuthenticateAsync(DialedSocket<Stream> dialed, SslStream stream, SslClientAuthenticationOptions tls)
+    private static async Task AuthenticateAsync(
+        DialedSocket<Stream> dialed, SslStream stream, SslClientAuthenticationOptions tls, OperatorCertificate? own)
     {
         // The exception of .NET 11.0.0 does not say what is wrong with a certificate.
         AuthenticationException? rejection = null;
-        tls.RemoteCertificateValidationCallback = (_, _, chain, errors) =>
+        tls.RemoteCertificateValidationCallback = (_, server, chain, errors) =>
         {
+            errors = own?.CheckName(server, errors) ?? errors;
             if (errors == SslPolicyErrors.None) return true;
 
             var details = string.Concat((chain?.ChainStatus ?? []).Select(problem => $", {problem.Status}"));

@@ -11,7 +11,7 @@ public sealed class NetworkSeamTests
 
     private static readonly Regex World = new(string.Join('|',
         @"\b(Stopwatch|NodeClock|TimeProvider|TickCount\w*|DateTime(Offset)?\.\w*Now|Environment)\b",
-        @"\b(Random\.Shared|new Random|Guid|RandomNumberGenerator)\b",
+        @"\b(Random\.Shared|new Random|Guid\.(NewGuid|CreateVersion7)|RandomNumberGenerator)\b",
         @"\b(Thread|ThreadPool|ThreadStarter|ObserverThreads|EventLoop|ProcessHeadroom|SemaphoreSlim|PeriodicTimer|Parallel)\b",
         @"\b(Task\.(Run|Delay|Yield|Factory)|ConfigureAwait|RunContinuationsAsynchronously|CancelAfter|CancelAsync|Channel\.Create\w+)\b",
         @"\b((Default|TaskPool|NewThread|ThreadPool|EventLoop)Scheduler|Scheduler\.Default|FromAsync|ToTask)\b",

@@ -47,7 +47,7 @@ internal sealed record Certificates(string Folder)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var names = new SubjectAlternativeNameBuilder();
-        names.AddUri(new($"rxraft://{Cluster}/{owner}"));
+        names.AddUri(new($"rxraft://{Cluster}/{(owner == Client ? "client/driver" : owner)}"));
         names.AddIpAddress(IPAddress.Loopback);
         var request = new CertificateRequest($"CN={owner}", key, HashAlgorithmName.SHA256) { CertificateExtensions = { names.Build() } };
         using var certificate = request.Create(authority, authority.NotBefore, authority.NotAfter, RandomNumberGenerator.GetBytes(8));

@@ -36,7 +36,7 @@ public sealed class SampleTests : IDisposable
 
             http.DefaultRequestHeaders.Host = "foreign.example";
             Assert.Equal(HttpStatusCode.BadRequest, (await http.PutAsync("processes/A/kill", null)).StatusCode);
-            Assert.Equal(HttpStatusCode.BadRequest, (await http.GetAsync($"http://127.0.0.1:{port + 1}/raft/parts")).StatusCode);
+            Assert.Equal(HttpStatusCode.Forbidden, (await http.GetAsync($"http://127.0.0.1:{port + 1}/raft/parts")).StatusCode);
         }
         finally
         {
@@ -55,7 +55,7 @@ public sealed class SampleTests : IDisposable
         }
     }
 
-    private TestProcess StartSample() => new(Programs.Dotnet(typeof(JobTable).Assembly.Location, $"--Port={port}")
+    private TestProcess StartSample() => new(Programs.Dotnet(typeof(BillingDb).Assembly.Location, $"--Port={port}")
         .WithEnvironmentVariables(variables => variables
             .Set("TMPDIR", directory.FullName).Set("TMP", directory.FullName)
             .Set("DOTNET_EnableDiagnostics", "0")));        // so that the runtime creates no sockets in that directory

@@ -1,5 +1,7 @@
 using System.Collections.Generic;
 using System.Linq;
+using Microsoft.Data.Sqlite;
+using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Reactive.Testing;
@@ -14,12 +16,17 @@ public sealed class WorkersSampleTests : IDisposable
     private static readonly TimeSpan Lifetime = Hosts.Leases.Lifetime;
     private static readonly IConfiguration Section = new ConfigurationBuilder().Build().GetSection("Raft");
 
-    private readonly JobTable table = new(":memory:");
+    private readonly SqliteConnection connection = new("Data Source=:memory:");
+    private readonly BillingDb db;
     private readonly SimulatedCluster cluster;
     private readonly SimulatedClient workerA;
 
     public WorkersSampleTests()
     {
+        connection.Open();
+        db = new(new DbContextOptionsBuilder<BillingDb>().UseSqlite(connection).Options);
+        db.Database.EnsureCreated();
+
         var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithServices((_, services) => services.AddNode(Section));
         cluster = new SimulatedCluster(options, new TestScheduler()).Start();
         workerA = AddWorker("A");
@@ -28,19 +35,20 @@ public sealed class WorkersSampleTests : IDisposable
         cluster.RunFor(5 * Second);
     }
 
-    private List<JobRow> Queues => table.Read().FindAll(row => row.Name != Reporter.Report);
+    private List<Progress> Queues => db.ReadProgress().FindAll(row => row.Name != Reporter.Report);
 
-    private JobRow Report => table.Read().Single(row => row.Name == Reporter.Report);
+    private Progress Report => db.ReadProgress().Single(row => row.Name == Reporter.Report);
 
     /// <summary>Each worker with the number of queues that it was the last to write.</summary>
     private string Shares => string.Join(' ', Queues.CountBy(row => row.Worker).Select(share => $"{share.Key}{share.Value}").Order());
 
-    private long RejectedWrites => table.Read().Sum(row => row.Rejected);
+    private long RejectedWrites => db.ReadProgress().Sum(row => row.Rejected);
 
     public void Dispose()
     {
         cluster.Dispose();
-        table.Dispose();
+        db.Dispose();
+        connection.Dispose();
     }
 
     [Fact]
@@ -90,9 +98,18 @@ public sealed class WorkersSampleTests : IDisposable
         cluster.Pause(workerA, 9 * Second);
         cluster.RunFor(12 * Second);
 
-        // After the pause, a step can end and the next one begin before the timer of the lease runs.
-        Assert.All(paused, queue => Assert.InRange(Queues.Single(row => row.Name == queue.Name).Rejected, 1, 2));
-        Assert.Equal((4, "A4 B4 C4"), (paused.Count, Shares));
+        Assert.All(paused, queue => Assert.Equal(1, Queues.Single(row => row.Name == queue.Name).Rejected));
+        Assert.Equal((4, "A4 B4 C4", 0), (paused.Count, Shares, db.CountDuplicates()));
+    }
+
+    [Fact]
+    public void Job_deletes_old_invoices()
+    {
+        var last = db.Invoices.Max(invoice => invoice.Id);
+        cluster.AdvanceDate(TimeSpan.FromHours(1));
+        cluster.RunFor(5 * Second);
+
+        Assert.True(db.Invoices.Min(invoice => invoice.Id) > last);
     }
 
     [Fact]
@@ -143,18 +160,19 @@ public sealed class WorkersSampleTests : IDisposable
 
         cluster.Restart(new NodeId(1));
         cluster.RunFor(15 * Second);
-        var before = table.Read();
+        var before = db.ReadProgress();
         cluster.RunFor(2 * Second);
-        Assert.All(table.Read(), (row, index) => Assert.True(row.Done > before[index].Done));
+        Assert.All(db.ReadProgress(), (row, index) => Assert.True(row.Done > before[index].Done));
         Assert.Equal(("A4 B4 C4", 0), (Shares, RejectedWrites));
     }
 
     private SimulatedClient AddWorker(string name) =>
-        cluster.AddClient(name, services => services.AddSingleton(table).AddWorker(Section, name));
+        cluster.AddClient(name, services => services.AddDbContextFactory<BillingDb>(own => own.UseSqlite(connection))
+            .AddWorker(Section, name));
 
     private void SetBatchSize(string value)
     {
-        var change = cluster.Invoke(workerA, services => services.GetRequiredService<RaftSettings>().SetAsync("Jobs:BatchSize", value));
+        var change = cluster.Invoke(workerA, services => services.GetRequiredService<RaftSettings>().SetAsync("Billing:BatchSize", value));
         cluster.RunFor(Second / 2);
         Assert.True(change.IsCompletedSuccessfully);
     }

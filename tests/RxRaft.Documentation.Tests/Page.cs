@@ -13,7 +13,7 @@ internal sealed record Page(string Path, string Text)
 
     /// <summary>The sources of the examples.</summary>
     public static IReadOnlyList<Page> ExampleFiles { get; } =
-        [.. ReadFiles("*.cs").Where(file => file.Path.StartsWith("tests/", StringComparison.Ordinal))];
+        [.. ReadFiles("*.cs").Where(file => file.Path.Split('/')[0] is "tests" or "samples")];
 
     /// <summary>The heading in the first line.</summary>
     public string Title => Text.Split('\n')[0].TrimStart('#', ' ');

@@ -12,6 +12,9 @@ public static class Category
     /// <summary>Takes many seconds, mostly in other processes, in real time or with many seeds.</summary>
     public const string Slow = "Slow";
 
+    /// <summary>Needs the server of PostgreSQL, as Debian installs it.</summary>
+    public const string Postgres = "Postgres";
+
     /// <summary>Needs redis-cli and redis-benchmark.</summary>
     public const string Redis = "Redis";
 }

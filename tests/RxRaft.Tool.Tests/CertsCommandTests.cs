@@ -104,9 +104,9 @@ public sealed class CertsCommandTests : IAsyncLifetime
     [Fact]
     public async Task Certificate_for_clients_names_no_node()
     {
-        Assert.Equal(ExitCode.Success, (await ToolRun.Run("certs", "--cluster", "flags", "--client", "--out", GetPath(""))).Code);
+        Assert.Equal(ExitCode.Success, (await ToolRun.Run("certs", "--cluster", "flags", "--clients", "a", "--out", GetPath(""))).Code);
 
-        var tls = Transport.TlsOptions.LoadPemFiles(GetPath("client.pem"), GetPath("client.key"), GetPath("ca.pem"));
+        var tls = Transport.TlsOptions.LoadPemFiles(GetPath("client-a.pem"), GetPath("client-a.key"), GetPath("ca.pem"));
         await using var client = RaftClient.Connect(
             new() { Cluster = "flags", Addresses = ["localhost:1"], Tls = tls }, new FeatureFlags.Flags());
         Assert.Throws<ArgumentException>(

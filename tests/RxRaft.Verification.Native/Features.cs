@@ -52,3 +52,8 @@ internal static class Gauges
         return string.Join(' ', names);
     }
 }
+
+internal sealed class Closing : IScheduledJob
+{
+    public Task ExecuteAsync(JobRun run, CancellationToken cancellationToken) => Console.Out.WriteLineAsync("Closing the books");
+}

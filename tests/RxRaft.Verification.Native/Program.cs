@@ -28,7 +28,7 @@ internal static class Program
             builder.UseRaftEarlyStart();
             builder.Services.AddRaft(section, ledger).ServeClients(Ledger.GetSummary).AddLeaderService<LeaderWork>()
                 .AddOutbox<Booking, ReportSender>(state => state.Reports, key => new MarkSent(key))
-                .AddLocks().AddWorkers().AddSettings();
+                .AddLocks().AddWorkers().AddSettings().AddJob<Closing>($"closing-{section["Id"]}", "* * * * * *");
         }
         else
         {

@@ -1,6 +1,8 @@
+using System.Data.Common;
 using System.Net;
 using System.Net.NetworkInformation;
 using System.Reactive.Subjects;
+using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.Options;
 using RxRaft.Hosting;
 
@@ -9,7 +11,7 @@ namespace Workers;
 /// <summary>Starts all processes, and serves the page. It is a client that observes the group without joining it.</summary>
 internal static class ControlPage
 {
-    public static async Task<int> RunAsync(string firstPort)
+    public static async Task<int> RunAsync(string firstPort, string? postgres)
     {
         if (!ushort.TryParse(firstPort, out var port) || !ArePortsFree(port))
         {
@@ -17,24 +19,26 @@ internal static class ControlPage
             return 2;
         }
 
-        using var local = new LocalProcesses(port);
-        using var table = new JobTable(local.Database);
+        using var local = new LocalProcesses(port, postgres);
         var builder = WebApplication.CreateBuilder([$"--Urls=http://127.0.0.1:{port}", .. local.ClientSettings]);
         builder.Services.AddRaftClient(builder.Configuration.GetSection("Raft")).AddWorkers().AddSettings();
-        builder.Services.AddJobOptions();
+        builder.Services.AddBillingOptions();
+        builder.Services.AddDatabase(builder.Configuration);
 
         var app = builder.Build();
+        if (!await TryCreateTablesAsync(app.Services)) return 2;
+
         using var owners = new BehaviorSubject<IReadOnlyList<OwnedPartition>>([]);
         using var observation = app.Services.GetRequiredService<RaftWorkers>().ObserveOwners(QueueWorker.Group).Subscribe(owners);
         app.UseRaftProblems();
         app.MapGet("/", () => Results.Stream(typeof(ControlPage).Assembly.GetManifestResourceStream("Page.html")!, "text/html"));
-        app.MapGet("/view", (IOptionsMonitor<JobOptions> options) => new
+        app.MapGet("/view", (IOptionsMonitor<BillingOptions> options, BillingDb db) => new
         {
             local.Nodes,
             local.Workers,
             QueueWorker.Queues,
             Owners = owners.Value,
-            Rows = table.Read(),
+            Rows = db.ReadProgress(),
             options.CurrentValue.BatchSize,
         });
 
@@ -49,6 +53,22 @@ internal static class ControlPage
         return 0;
     }
 
+    private static async Task<bool> TryCreateTablesAsync(IServiceProvider services)
+    {
+        try
+        {
+            await using var db = await services.GetRequiredService<IDbContextFactory<BillingDb>>().CreateDbContextAsync();
+            await db.Database.EnsureCreatedAsync();
+            await db.Fences.AnyAsync();     // a database that has other tables gets none of ours
+            return true;
+        }
+        catch (Exception failure) when (failure is DbException or ArgumentException or InvalidOperationException)
+        {
+            Console.Error.WriteLine($"The sample needs a database of its own: check --Postgres. {failure.GetBaseException().Message}");
+            return false;
+        }
+    }
+
     private static bool ArePortsFree(int first) =>
         first > 0 && first + LocalProcesses.Ports <= IPEndPoint.MaxPort
         && IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners()
@@ -56,10 +76,10 @@ internal static class ControlPage
 
     private static async Task<IResult> SetBatchSizeAsync(RaftSettings settings, int value)
     {
-        if (value is < 0 or > JobOptions.MaxBatchSize)
-            return Results.Problem($"Give a number from 0 to {JobOptions.MaxBatchSize}", statusCode: 400);
+        if (value is < 0 or > BillingOptions.MaxBatchSize)
+            return Results.Problem($"Give a number from 0 to {BillingOptions.MaxBatchSize}", statusCode: 400);
 
-        await settings.SetAsync("Jobs:BatchSize", $"{value}");
+        await settings.SetAsync("Billing:BatchSize", $"{value}");
         return Results.NoContent();
     }
 

@@ -17,11 +17,14 @@ internal sealed class LocalProcesses : IDisposable
     ];
 
     private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("rxraft-workers-");
+    private readonly string database;
     private readonly int port;
 
     /// <param name="port">That of the page. Node N serves HTTP at this port plus N, and Raft at this port plus 3 plus N.</param>
-    public LocalProcesses(int port)
+    /// <param name="postgres">A connection string; null for SQLite.</param>
+    public LocalProcesses(int port, string? postgres)
     {
+        database = postgres is null ? $"--Database={Path.Combine(directory.FullName, "billing.db")}" : $"--Postgres={postgres}";
         this.port = port;
         Nodes = [.. NodeIds.Select(CreateNode)];
         Workers = [.. "ABCDEFGH".Select(CreateWorker)];
@@ -32,9 +35,8 @@ internal sealed class LocalProcesses : IDisposable
     /// <summary>Also those that do not run.</summary>
     public ChildProcess[] Workers { get; }
 
-    public string Database => Path.Combine(directory.FullName, "jobs.db");
-
-    public string[] ClientSettings => [.. CommonSettings, .. NodeIds.Select(id => $"--Raft:Addresses:{id - 1}={GetRaftAddress(id)}")];
+    public string[] ClientSettings =>
+        [database, .. CommonSettings, .. NodeIds.Select(id => $"--Raft:Addresses:{id - 1}={GetRaftAddress(id)}")];
 
     public ChildProcess? Find(string name) => Nodes.Concat(Workers).FirstOrDefault(process => process.Name == name);
 
@@ -45,11 +47,12 @@ internal sealed class LocalProcesses : IDisposable
     }
 
     private ChildProcess CreateWorker(char name) =>
-        new($"{name}", dashboard: null, ["--Role=worker", $"--Database={Database}", .. ClientSettings]);
+        new($"{name}", dashboard: null, ["--Role=worker", .. ClientSettings]);
 
     private ChildProcess CreateNode(int id) => new($"S{id}", $"http://127.0.0.1:{port + id}/raft/dashboard",
     [
-        "--Role=node", $"--Urls=http://127.0.0.1:{port + id}", $"--Raft:Id={id}", $"--Raft:Listen={GetRaftAddress(id)}",
+        "--environment=Development",        // without TLS, that makes every user of this machine an operator
+        "--Role=node", $"--Raft:OperatorListen=127.0.0.1:{port + id}", $"--Raft:Id={id}", $"--Raft:Listen={GetRaftAddress(id)}",
         $"--Raft:DataDirectory={Path.Combine(directory.FullName, $"{id}")}",
         .. NodeIds.Select(peer => $"--Raft:Peers:{peer}={GetRaftAddress(peer)}"), .. CommonSettings,
     ]);

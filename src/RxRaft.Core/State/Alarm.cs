@@ -170,4 +170,11 @@ public enum AlarmKind
     /// with <c>rxraft revoke</c>. A group whose last member has died is forgotten after an hour.
     /// </remarks>
     PartitionsUnserved = 40,
+
+    /// <summary>The named job has not started within a minute of its time, or has not completed within its <c>maxDuration</c>.</summary>
+    /// <remarks>
+    /// Start a process that has the job, or remove the cause that its log names. If the run hangs, restart the named process. If you have
+    /// removed the job from your program, or want to give up this occurrence, run <c>rxraft forget-job</c>.
+    /// </remarks>
+    JobOverdue = 41,
 }

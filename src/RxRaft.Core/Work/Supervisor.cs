@@ -65,7 +65,7 @@ internal sealed record Supervisor : IReducer<Supervisor, SupervisorInput, Superv
 
         (WorkPhase.Running, SupervisorInput.Returned) => ToIdle() with { FinishedToken = Token, Failures = None },
         (WorkPhase.Running, SupervisorInput.Interrupted) => ToIdle() with { Token = None, Failures = None },
-        (WorkPhase.Running(var since), SupervisorInput.Failed(var error)) => Pause(error, now - since, now),
+        (WorkPhase.Running(var since), SupervisorInput.Failed failed) => Pause(failed, now - since, now),
 
         // Work that is being stopped may fail in any way, such as with a token that its store refuses.
         (WorkPhase.Stopping, SupervisorInput.Returned or SupervisorInput.Interrupted or SupervisorInput.Failed) => ToIdle().Start(now),
@@ -106,14 +106,14 @@ internal sealed record Supervisor : IReducer<Supervisor, SupervisorInput, Superv
 
     private Next Run(MonotonicTime now) => new(this with { Phase = new WorkPhase.Running(now) }, SupervisorEffect.Start);
 
-    private Supervisor Pause(string error, TimeSpan runLength, MonotonicTime now)
+    private Supervisor Pause(SupervisorInput.Failed failed, TimeSpan runLength, MonotonicTime now)
     {
         var earlier = Failures.Case as FailureStreak;
         var isTimeout = runLength < MaxTimeout && (runLength - earlier?.RunLength)?.Duration() < UnhealthyAfter;
-        var isLongRun = runLength >= LongRun && !isTimeout;
-        var streak = earlier is null || isLongRun
-            ? new FailureStreak(now, Count: 1, FirstPause, runLength, error)
-            : new FailureStreak(earlier.Since, earlier.Count + 1, Durations.Min(2 * earlier.Pause, MaxPause), runLength, error);
+        var hasMadeProgress = failed.HasMadeProgress.IfNone(runLength >= LongRun && !isTimeout);
+        var streak = earlier is null || hasMadeProgress
+            ? new FailureStreak(now, Count: 1, FirstPause, runLength, failed.Error)
+            : new FailureStreak(earlier.Since, earlier.Count + 1, Durations.Min(2 * earlier.Pause, MaxPause), runLength, failed.Error);
         return this with
         {
             Phase = new WorkPhase.Pausing(now + streak.Pause),
@@ -121,7 +121,7 @@ internal sealed record Supervisor : IReducer<Supervisor, SupervisorInput, Superv
             Failures = streak,
 
             // Work that fails after a timeout seems healthy until then, so the next run must last longer than this one.
-            Probation = isLongRun ? UnhealthyAfter : runLength + UnhealthyAfter,
+            Probation = hasMadeProgress ? UnhealthyAfter : Durations.Min(runLength + UnhealthyAfter, MaxProbation),
         };
     }
 }
@@ -183,7 +183,8 @@ internal abstract record SupervisorInput
     public sealed record Interrupted : SupervisorInput;
 
     /// <param name="Error">The type of the run's exception.</param>
-    public sealed record Failed(string Error) : SupervisorInput;
+    /// <param name="HasMadeProgress">Whether the run has got work done before. If that is unknown, a long run counts as such.</param>
+    public sealed record Failed(string Error, Option<bool> HasMadeProgress = default) : SupervisorInput;
 
     public sealed record Tick : SupervisorInput;
 }

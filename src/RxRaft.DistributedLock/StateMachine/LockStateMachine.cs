@@ -37,6 +37,14 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : ILeaseStateM
 
     public LeaseResult Unwrap(LockResult result) => ((LockResult.OfLeases)result).Result;
 
+    public bool IsAllowed(LockCommand command, Func<Guid, bool> isOwn) => command switch
+    {
+        LockCommand.Acquire acquire => isOwn(acquire.Key.Holder),
+        LockCommand.Release release => isOwn(release.Key.Holder),
+        LockCommand.ForLeases(var inner) => inner.IsAllowed(isOwn),
+        _ => throw new ArgumentOutOfRangeException(nameof(command)),
+    };
+
     public Option<Timer<LockCommand>> GetNextTimer(LockTable state) => state.Leases.GetNextTimer(Wrap);
 
     public LockTable ApplyRestore(LockTable state, bool isCopy, ApplyContext context) =>

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using RxRaft.Hosting;
@@ -123,7 +124,7 @@ public sealed class SwarmProcess
     internal void Register(IServiceCollection services)
     {
         Group.Register(this, services);
-        services.AddSingleton(this).AddHealthChecks().AddRaft(ReadinessCheck);
+        services.AddSingleton(this).AddHealthChecks().AddRaft(ReadinessCheck, HealthStatus.Unhealthy);
 
         // These logs contain durations in real time, which a seed does not repeat.
         services.AddLogging(logging => logging.AddFilter<SimulatedLog>("Microsoft.Extensions.Diagnostics.HealthChecks", LogLevel.None));

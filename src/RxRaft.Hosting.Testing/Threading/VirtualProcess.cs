@@ -24,11 +24,12 @@ internal sealed class VirtualProcess : IDisposable
     public VirtualProcess(string name, CooperativeExecutor executor, IScheduler clock, Func<bool> isPaused)
     {
         (Name, Executor, this.isPaused) = (name, executor, isPaused);
-        var dateOffset = clock.Now < FirstDay ? FirstDay - DateTimeOffset.MinValue : TimeSpan.Zero;
-        Scheduler = new ProcessScheduler(this, clock, dateOffset, isForServices: true);
+        Scheduler = new ProcessScheduler(this, clock, GetDateOffset(clock), isForServices: true);
         Time = new SchedulerTimeProvider(Scheduler);
         Context = new ProcessContext(Scheduler);
     }
+
+    public static TimeSpan GetDateOffset(IScheduler clock) => clock.Now < FirstDay ? FirstDay - DateTimeOffset.MinValue : TimeSpan.Zero;
 
     public string Name { get; }
 

@@ -9,18 +9,17 @@ namespace RxRaft.Hosting;
 
 /// <summary>Checks the readiness of a process without a node: each of its remote clients must reach a node that serves.</summary>
 /// <remarks>It is degraded while that node says that commands fail or wait.</remarks>
-internal sealed class ClientHealthCheck(IEnumerable<RegisteredClient> clients) : IHealthCheck
+internal sealed class ClientHealthCheck(IEnumerable<RegisteredClient> clients, HealthStatus failureStatus) : IHealthCheck
 {
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
-        var failureStatus = context.Registration.FailureStatus;
-        var results = clients.Select(client => Check(client.Sender, failureStatus)).ToList();
+        var results = clients.Select(client => Check(client.Sender)).ToList();
         return Task.FromResult<HealthCheckResult>(results.Count == 0
-            ? new(failureStatus, "The application has no cluster: call AddRaft or AddRaftClient on its services")
+            ? new(context.Registration.FailureStatus, "The application has no cluster: call AddRaft or AddRaftClient on its services")
             : new(results.Min(result => result.Status), string.Join("; ", results.Select(result => result.Description))));
     }
 
-    private static HealthCheckResult Check(RequestSender sender, HealthStatus failureStatus)
+    private HealthCheckResult Check(RequestSender sender)
     {
         var cluster = sender.Options.Cluster;
         if (sender.Pool.Closed.IsCancellationRequested || sender.Pool.State.Best.Case is not OpenLink { Status: { Leader: > 0 } node })

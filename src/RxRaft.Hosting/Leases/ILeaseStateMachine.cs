@@ -20,4 +20,10 @@ public interface ILeaseStateMachine<TState, TCommand, TResult> : IStateMachine<T
 
     /// <summary>Returns the <c>LeaseResult</c> in the result of a command that <c>Wrap</c> has created.</summary>
     LeaseResult Unwrap(TResult result);
+
+    /// <summary>Returns whether a remote client may propose a command. It must not act on the lease of another holder.</summary>
+    /// <param name="command">For one that <c>Wrap</c> has created, ask <see cref="LeaseCommand.IsAllowed"/>.</param>
+    /// <param name="isOwn">Says whether a <see cref="LeaseId.Holder"/> belongs to that client.</param>
+    /// <remarks>Runs at the node that receives the command, on any thread. The process of a node may propose all commands.</remarks>
+    bool IsAllowed(TCommand command, Func<Guid, bool> isOwn);
 }

@@ -11,6 +11,14 @@ public abstract record LeaseCommand
 {
     private LeaseCommand() { }
 
+    /// <summary>Returns whether a remote client may propose this. It may only renew its own leases.</summary>
+    /// <param name="isOwn">Says whether a <see cref="LeaseId.Holder"/> belongs to that client.</param>
+    public bool IsAllowed(Func<Guid, bool> isOwn)
+    {
+        ArgumentNullException.ThrowIfNull(isOwn);
+        return this is Renew renew && isOwn(renew.Holder);
+    }
+
     /// <summary>Removes the deadlines of some leases of one holder. The leader of this term can then renew them in its memory.</summary>
     /// <param name="SeenToken">See <see cref="LeaseKeeper.SeenToken"/>.</param>
     internal sealed record Renew(Guid Holder, Arr<LeaseClaim> Claims, long SeenToken) : LeaseCommand;

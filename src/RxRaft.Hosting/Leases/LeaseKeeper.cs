@@ -69,7 +69,8 @@ public sealed class LeaseKeeper : IDisposable
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(scheduler);
         var connection = LeaseConnection.ForRemote(client, stateMachine, scheduler);
-        return new(connection, Guid.NewGuid(), SystemProcess.Name, options, stateMachine.RenewalsPerLifetime, scheduler);
+        var holder = client.Sender.Pool.Ids.Create();
+        return new(connection, holder, SystemProcess.Name, options, stateMachine.RenewalsPerLifetime, scheduler);
     }
 
     /// <summary>Adds a lease. Its time counts from now, so call this just before you propose the command that grants it.</summary>

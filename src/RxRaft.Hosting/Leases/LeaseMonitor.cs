@@ -56,8 +56,12 @@ internal sealed class LeaseMonitor<TState, TCommand, TResult>(ILeaseStateMachine
         return [];
     }
 
-    async Task<byte[]> ILeaseRenewer.RenewAtLeaderAsync(ReadOnlyMemory<byte> request, CancellationToken cancellationToken) =>
-        RenewalFormat.WriteReply(await RenewAtLeaderAsync(RenewalFormat.ReadRequest(request), cancellationToken).ContinueInline());
+    async Task<byte[]?> ILeaseRenewer.RenewAtLeaderAsync(
+        ReadOnlyMemory<byte> request, Func<Guid, bool> isOwn, CancellationToken cancellationToken)
+    {
+        var renew = RenewalFormat.ReadRequest(request);
+        return isOwn(renew.Holder) ? RenewalFormat.WriteReply(await RenewAtLeaderAsync(renew, cancellationToken).ContinueInline()) : null;
+    }
 
     byte[] ILeaseRenewer.Renew(ReadOnlyMemory<byte> request) => RenewalFormat.WriteReply(Renew(RenewalFormat.ReadRequest(request)));
 

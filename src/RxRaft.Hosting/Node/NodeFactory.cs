@@ -32,6 +32,7 @@ internal sealed class NodeFactory(
 
         var resources = environment.Open(options, resolved, eventLogger);
         resources.Clients.IsHandlerPromised = willServeClients;
+        resources.Clients.OnRefused = log.Wrap(loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory)).ClientRefused;
 
         RaftNode? node = null;
         try

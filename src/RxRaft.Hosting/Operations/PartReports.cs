@@ -18,7 +18,7 @@ internal sealed class PartReports(RaftNode node, int maxRows) : IPartVisitor<IRe
     {
         try
         {
-            var now = node.Runtime.Threads.Node.Now;
+            var now = node.Runtime.Options.Simulation.WallClock?.Invoke() ?? node.Runtime.Threads.Node.Now;
             return [.. part.Describe(node.GetPart(part).LatestState.State, now).Select(table => Shorten(part.Name, table))];
         }
         catch (Exception failure)       // one part must not hide the others, or the whole dashboard

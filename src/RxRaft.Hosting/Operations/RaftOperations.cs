@@ -156,6 +156,23 @@ public sealed class RaftOperations
                 RequestFailure.Rejected, $"The part '{name}' has no lease {lease}: it may have ended, so look at the parts again");
     }
 
+    /// <summary>Removes what the cluster remembers of a job: its last run, an occurrence that is due, and its alarm.</summary>
+    /// <param name="name">As it was passed to <c>AddJob</c>.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <exception cref="RaftRequestException">The request has failed, or there is no such job.</exception>
+    /// <remarks>It cancels a running attempt. A process that still has the job adds it again, for the next occurrence.</remarks>
+    public async Task ForgetJobAsync(string name, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(name);
+        if (Node.FindPart(WorkersPart.Instance.Name) is not RaftNode<WorkerTable, WorkerCommand, WorkerResult> workers)
+            throw new RaftRequestException(RequestFailure.Rejected, $"{Node.Id} has no jobs, because it does not call AddWorkers");
+
+        var command = new WorkerCommand.ForgetJob(JobState.GroupPrefix + name);
+        var result = await ProposeAsync(token => workers.ProposeAsync(command, token), "Look at the parts", cancellationToken)
+            .ConfigureAwait(false);
+        if (result.Problem.Case is string problem) throw new RaftRequestException(RequestFailure.Rejected, problem);
+    }
+
     /// <summary>Describes the current states of the parts.</summary>
     internal async Task<IReadOnlyList<PartReport>> DescribePartsAsync(int maxRows, CancellationToken cancellationToken)
     {

@@ -1,4 +1,5 @@
 using System.IO;
+using System.Net;
 
 namespace RxRaft.Hosting;
 
@@ -11,6 +12,10 @@ internal static class HostingOptionsValidation
             (options.Health.MaxUnappliedEntries < 0, TextFormat.Invariant(
                 $"{nameof(options.Health)}:{nameof(options.Health.MaxUnappliedEntries)} is {options.Health.MaxUnappliedEntries}: ")
                 + "it must be at least 0"),
+            (options is { OperatorListen: not null, HasOperatorServer: false },
+                $"{nameof(options.OperatorListen)} is set, but there is no such server: call AddOperatorServer after AddRaft"),
+            (options.OperatorListen is { } address && PeerAddress.Parse(address) is not IPEndPoint,
+                $"{nameof(options.OperatorListen)} is '{options.OperatorListen}': write an IP address and a port, such as [::]:8000"),
             (options.DataDirectory is { Length: 0 },
                 $"{nameof(options.DataDirectory)} is '': name a directory"))
         .Filter(check => check.IsInvalid).Map(check => check.Problem)
@@ -28,6 +33,7 @@ internal static class HostingOptionsValidation
         Seq<(string Name, bool IsNull)>(
             (nameof(options.Listen), options.Listen is null),
             (nameof(options.Peers), options.Peers is null),
+            (nameof(options.Clients), options.Clients is null),
             (nameof(options.Storage), options.Storage is null),
             (nameof(options.Transport), options.Transport is null),
             (nameof(options.Health), options.Health is null),

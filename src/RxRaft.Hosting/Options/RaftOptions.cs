@@ -67,6 +67,15 @@ public sealed record RaftOptions : CommonNodeOptions
     /// <inheritdoc cref="TcpTransportOptions.AllowPlaintext"/>
     public bool AllowPlaintext { get; set; }
 
+    /// <inheritdoc cref="TcpTransportOptions.Clients"/>
+    public Dictionary<string, ClientRights> Clients { get; init; } = [];
+
+    /// <summary>
+    /// Address of the server that <c>AddOperatorServer</c> adds: an IP address and a port. By default that of <see cref="Listen"/>, with a
+    /// port that is higher by 1,000.
+    /// </summary>
+    public string? OperatorListen { get; set; }
+
     /// <summary>Limits and timeouts of the connections between the nodes.</summary>
     public TcpConnectionOptions Transport { get; set; } = new();
 
@@ -95,6 +104,8 @@ public sealed record RaftOptions : CommonNodeOptions
 
     /// <summary>Whether <see cref="SingleNode"/> has described the cluster, because no option did.</summary>
     internal bool IsSingleNodeAssumed { get; set; }
+
+    internal bool HasOperatorServer { get; set; }
 
     /// <summary>Unknown names and ambiguous values in the configuration section.</summary>
     internal Seq<string> BindingProblems { get; set; } = [];

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Linq;
 using System.Net;
 
@@ -33,6 +34,7 @@ internal sealed record ResolvedRaftOptions(
                     Peers          = ((NodeEndPoints)peers).AsEnumerable().ToDictionary(),
                     Tls            = ((Option<TlsOptions>)tls).Case as TlsOptions,
                     AllowPlaintext = options.AllowPlaintext,
+                    Clients        = options.Clients.ToImmutableDictionary(),
                 },
                 options.Join ? None : Some(ClusterConfiguration.OfNodes(toSeq(((NodeEndPoints)peers).Keys))),
                 protocol))

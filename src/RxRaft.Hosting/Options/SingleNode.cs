@@ -20,6 +20,7 @@ internal sealed class SingleNode(IHostEnvironment? host = null) : IPostConfigure
         options.Peers["1"] = AnyLoopbackPort;
         options.Join = false;
         options.Tls = null;
+        options.Clients.Clear();
     }
 
     public void PostConfigure(string? name, RaftOptions options)

@@ -34,12 +34,15 @@ internal static class StrictOptionsBinder
             .Strict();
 
         var settings = Select(section, IsProtocolOption);
-        var others = Select(section, name => !IsProtocolOption(name) && !IsProtocolSection(name) && !Is(name, nameof(options.Peers)));
+        var others = Select(section, name => !IsProtocolOption(name) && !IsProtocolSection(name) && !IsDictionary(name));
         var isStrict = options.BindingProblems.IsEmpty;
         options.Protocol = DeriveTimeouts(settings, options.Protocol);
         settings.Bind(options.Protocol, binder => binder.ErrorOnUnknownConfiguration = isStrict);
         others.Bind(options, binder => binder.ErrorOnUnknownConfiguration = isStrict);
         foreach (var peer in GetEntries(section, nameof(options.Peers))) options.Peers[peer.Key] = peer.Value!;
+        foreach (var client in section.GetSection(nameof(options.Clients)).GetChildren()) options.Clients[client.Key] = ReadRights(client);
+
+        static bool IsDictionary(string name) => Is(name, nameof(RaftOptions.Peers)) || Is(name, nameof(RaftOptions.Clients));
     }
 
     /// <summary>Binds the section, or stores its problems in <see cref="RaftClientOptions.BindingProblems"/>.</summary>
@@ -56,6 +59,19 @@ internal static class StrictOptionsBinder
     /// <remarks>In a native program, the .NET binder cannot fill a collection.</remarks>
     private static IEnumerable<IConfigurationSection> GetEntries(IConfiguration section, string collection) =>
         section.GetSection(collection).GetChildren().Where(entry => entry.Value is not null);
+
+    private static ClientRights ReadRights(IConfigurationSection client) => new()
+    {
+        Read = [.. GetEntries(client, nameof(ClientRights.Read)).Select(entry => entry.Value!)],
+        Write = [.. GetEntries(client, nameof(ClientRights.Write)).Select(entry => entry.Value!)],
+        IsOperator = client.GetValue<bool>(nameof(ClientRights.IsOperator)),
+    };
+
+    private static Seq<string> FindClientProblems(IConfigurationSection clients, string path) => clients.Value is { Length: > 0 }
+        ? Seq1($"{path} is '{clients.Value}': it must have a section for each client, as in {path}:billing:Write:0")
+        : toSeq(clients.GetChildren()).Bind(client => client.Value is { Length: > 0 }
+            ? Seq1($"{path}:{client.Key} is '{client.Value}': it must be a section with Read, Write or IsOperator")
+            : FindProblems(client, typeof(ClientRights), $"{path}:{client.Key}:"));
 
     private static bool Is(string name, string option) => name.Equals(option, StringComparison.OrdinalIgnoreCase);
 
@@ -103,7 +119,9 @@ internal static class StrictOptionsBinder
         if (type.GetProperty(child.Key, PropertyLookup) is not { } option) return Seq1($"{path} is not a known option");
         if (option.PropertyType == typeof(X509Certificate2) || option.PropertyType == typeof(X509Certificate2Collection))
             return Seq1($"{path} can be set only in code: use CertificatePath, PrivateKeyPath and CertificateAuthorityPath");
-        if (option.PropertyType == typeof(IList<string>)) return FindListProblems(child, path);
+        if (option.PropertyType == typeof(IList<string>) || option.PropertyType == typeof(IReadOnlyList<string>))
+            return FindListProblems(child, path);
+        if (option.PropertyType == typeof(Dictionary<string, ClientRights>)) return FindClientProblems(child, path);
         if (option.PropertyType == typeof(Dictionary<string, string>) && child.Value is { Length: > 0 })
             return Seq1($"{path} is '{child.Value}': it must have an entry for each node, such as {path}:1");
 

@@ -51,6 +51,7 @@ public sealed class SettingsChange
     /// <summary>Returns a change that names its author in the history. By default that is the process.</summary>
     /// <param name="author">Such as the user of a page. The cluster does not check it, and keeps the first 200 characters.</param>
     /// <exception cref="ArgumentException">It is null or empty.</exception>
+    /// <remarks>With TLS, the node puts the name from a remote client's certificate before it.</remarks>
     public SettingsChange By(string author)
     {
         ArgumentException.ThrowIfNullOrEmpty(author);

@@ -133,10 +133,21 @@ internal sealed class SettingsLoader(
             var before = provider.Current;
             if (isStale && before is not null) return;
 
+            if (before is not null) LogChanges(state, after: before.Revision);
             Publish(state);
             Validate(SettingsState.FindChangedKeys((before ?? SettingsState.Empty).Values, provider.Current!.Values));
             if (!isStale) ReportInvalidOptions(state);
             loadedRevision.OnNext(state.Revision);
+        }
+    }
+
+    /// <remarks>Before they take effect, because a change can lower the log level. Without the values, which may be secret.</remarks>
+    private void LogChanges(SettingsState state, long after)
+    {
+        foreach (var change in state.History.Where(change => change.Number > after))
+        {
+            var keys = string.Join(", ", change.Replaced.Select(old => old.Key));
+            logger.SettingsChanged(change.Author, change.Number, keys);
         }
     }
 

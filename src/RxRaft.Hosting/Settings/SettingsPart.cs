@@ -14,7 +14,11 @@ internal static class SettingsPart
     public static readonly RaftQuery<SettingsState, SettingsState> State = new("state", state => state);
 
     public static RaftPart<SettingsState, SettingsCommand, SettingsResult> Create(SettingsValidator validator) =>
-        new(Name, SettingsStateMachine.Instance, Revision, State, CreateCheck(validator)) { Describe = (state, _) => Describe(state) };
+        new(Name, SettingsStateMachine.Instance, Revision, State, CreateCheck(validator))
+        {
+            Describe = (state, _) => Describe(state),
+            Admit = (command, client) => client.Name is { } name ? Sign(command, name) : command,
+        };
 
     /// <summary>Says why the options of the process that runs it reject a command; empty if they accept it.</summary>
     public static RaftQuery<SettingsState, SettingsCommand, string> CreateCheck(SettingsValidator validator) =>
@@ -28,6 +32,15 @@ internal static class SettingsPart
                .ConvertAll(old => new ChangedSetting(old.Key, old.Value, step.After.GetValueOrDefault(old.Key)))
            select new SettingsHistoryEntry(step.Change.Number, step.Change.Date, step.Change.Author, changes),
     ];
+
+    /// <summary>Puts the name from a client's certificate before the author that the client claims.</summary>
+    private static SettingsCommand Sign(SettingsCommand command, string client) => command switch
+    {
+        SettingsCommand.Change change => change with { Author = $"{client} ({change.Author})" },
+        SettingsCommand.Undo undo => undo with { Author = $"{client} ({undo.Author})" },
+        SettingsCommand.Reject reject => reject,
+        _ => throw Unreachable.Case(command),
+    };
 
     private static IEnumerable<PartTable> Describe(SettingsState state)
     {

@@ -18,6 +18,8 @@ public sealed class RaftWorkers : IDisposable
 
     internal RaftWorkers(WorkerServices services, RaftProcess process) => (this.services, this.process) = (services, process);
 
+    internal WorkerServices Services => services;
+
     /// <summary>Adds a member to a group. It returns at once, and joins in the background as soon as the cluster answers.</summary>
     /// <param name="group">1 to 256 bytes in UTF-8. Names are compared ordinally.</param>
     /// <param name="partitions">
@@ -29,7 +31,7 @@ public sealed class RaftWorkers : IDisposable
     public WorkerGroup Join(string group, int partitions = 0, string value = "")
     {
         Validate(group, partitions, value);
-        var joined = new WorkerGroup(this, services, group, partitions, new(process.CreateId(), value));
+        var joined = new WorkerGroup(this, services, group, partitions, new(CreateMemberId(), value));
         lock (gate)
         {
             groups = groups.Add(joined);
@@ -84,6 +86,11 @@ public sealed class RaftWorkers : IDisposable
             .DistinctUntilChanged()
             .Guard(failure => services.Logger.ObserverFailed(failure, nameof(RaftWorkers)));
     }
+
+    /// <remarks>Nodes let a remote client act only under its own ids.</remarks>
+    private Guid CreateMemberId() => services.Client is RaftClient<WorkerTable, WorkerCommand, WorkerResult> remote
+        ? remote.Sender.Pool.Ids.Create()
+        : process.CreateId();
 
     private ImmutableList<WorkerGroup> Stop()
     {

@@ -5,6 +5,9 @@ namespace RxRaft.Hosting;
 /// <summary>A command of the <see cref="WorkerStateMachine"/>. Each may be repeated, or arrive after later ones.</summary>
 [JsonDerivedType(typeof(Join), "join"), JsonDerivedType(typeof(Report), "report"), JsonDerivedType(typeof(Leave), "leave")]
 [JsonDerivedType(typeof(Drain), "drain"), JsonDerivedType(typeof(Review), "review"), JsonDerivedType(typeof(ForLeases), "leases")]
+[JsonDerivedType(typeof(ReadJob), "read-job"), JsonDerivedType(typeof(PlanJob), "plan-job"), JsonDerivedType(typeof(StartJob), "start-job")]
+[JsonDerivedType(typeof(CompleteJob), "complete-job"), JsonDerivedType(typeof(ForgetJob), "forget-job")]
+[JsonDerivedType(typeof(ReviewJobs), "review-jobs")]
 internal abstract record WorkerCommand
 {
     private WorkerCommand() { }
@@ -42,11 +45,27 @@ internal abstract record WorkerCommand
     public sealed record Review : WorkerCommand;
 
     public sealed record ForLeases(LeaseCommand Command) : WorkerCommand;
+
+    /// <summary>Changes nothing. It is no query, because only a command has the date of the cluster.</summary>
+    public sealed record ReadJob(string Group) : WorkerCommand;
+
+    /// <summary>Adds a job, or changes its schedule.</summary>
+    public sealed record PlanJob(JobOwner Owner, string Schedule, DateTimeOffset Next) : WorkerCommand;
+
+    /// <summary>Begins an attempt, with a new fencing token.</summary>
+    public sealed record StartJob(JobOwner Owner, DateTimeOffset Occurrence, TimeSpan MaxDuration) : WorkerCommand;
+
+    public sealed record CompleteJob(JobOwner Owner, DateTimeOffset Occurrence, DateTimeOffset Next) : WorkerCommand;
+
+    public sealed record ForgetJob(string Group) : WorkerCommand;
+
+    /// <summary>The command of the timer that makes jobs due and overdue.</summary>
+    public sealed record ReviewJobs : WorkerCommand;
 }
 
-/// <param name="Problem">Why a member cannot join.</param>
+/// <param name="Problem">Why a member cannot join, or a job cannot be added or removed.</param>
 /// <param name="Leases">The result of a command for the leases; null for other commands.</param>
-internal sealed record WorkerResult(Option<string> Problem, LeaseResult? Leases = null)
+internal sealed record WorkerResult(Option<string> Problem, LeaseResult? Leases = null, JobView? Job = null)
 {
     public static readonly WorkerResult Done = new(Option<string>.None);
 }

@@ -6,7 +6,7 @@ using System.Reactive.Linq;
 
 namespace RxRaft.Hosting;
 
-/// <summary>Reports the partitions that no worker serves, while its node leads: as an alarm, and as a metric.</summary>
+/// <summary>Reports the partitions that no worker serves and the jobs that are overdue, while its node leads.</summary>
 internal sealed class WorkerMonitor(RaftNode<WorkerTable, WorkerCommand, WorkerResult> node)
 {
     /// <summary>The first and the last sample are 30 s apart. That is enough for a failing partition to move and run again.</summary>
@@ -21,13 +21,9 @@ internal sealed class WorkerMonitor(RaftNode<WorkerTable, WorkerCommand, WorkerR
     /// <summary>Begins the work, which ends with the node.</summary>
     public void Start(IScheduler scheduler)
     {
-        var alarms = Observable.Interval(SampleInterval, scheduler).Scan(Survey.Empty, (last, _) => last.Next(Table)).Select(Describe);
-        node.Role
-            .Select(role => role == NodeRole.Leader ? alarms : Observable.Return<string?>(null))
-            .Switch()
-            .SkipWhile(alarm => alarm is null)
-            .DistinctUntilChanged()
-            .Subscribe(alarm => node.Runtime.Report(new Input.AlarmChanged(AlarmKind.PartitionsUnserved, Optional(alarm))), _ => { });
+        var tables = Observable.Interval(SampleInterval, scheduler).Select(_ => Table);
+        RaiseWhileLeader(AlarmKind.PartitionsUnserved, tables.Scan(Survey.Empty, (last, table) => last.Next(table)).Select(Describe));
+        RaiseWhileLeader(AlarmKind.JobOverdue, tables.Select(JobTable.DescribeOverdue));
     }
 
     /// <summary>Counts the partitions of each group in each state. Only at the leader, so that a sum over the nodes is right.</summary>
@@ -38,6 +34,14 @@ internal sealed class WorkerMonitor(RaftNode<WorkerTable, WorkerCommand, WorkerR
         select new Measurement<int>(
             counts.GetValueOrDefault(state), RaftMetrics.Tag("rxraft.workers.group", entry.Key),
             RaftMetrics.Tag("rxraft.workers.state", WorkersPart.GetName(state)));
+
+    private void RaiseWhileLeader(AlarmKind kind, IObservable<string?> alarms) =>
+        node.Role
+            .Select(role => role == NodeRole.Leader ? alarms : Observable.Return<string?>(null))
+            .Switch()
+            .SkipWhile(alarm => alarm is null)
+            .DistinctUntilChanged()
+            .Subscribe(alarm => node.Runtime.Report(new Input.AlarmChanged(kind, Optional(alarm))), _ => { });
 
     private static bool IsUnserved(PartitionState state) => state is not (PartitionState.Working or PartitionState.Stopping);
 

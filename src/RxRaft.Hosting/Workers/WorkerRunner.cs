@@ -13,7 +13,11 @@ namespace RxRaft.Hosting;
 /// <summary>Work that runs on each partition of a member.</summary>
 /// <param name="Run">Gets the partition, a function that says whether the lease is still held, and a token that stops it.</param>
 /// <param name="OnEnded">Called once, after the last run: with the reason if the member's node has halted, otherwise with null.</param>
-internal sealed record PartitionWork(Func<OwnedPartition, Func<bool>, CancellationToken, Task> Run, Action<Exception?> OnEnded);
+internal sealed record PartitionWork(Func<OwnedPartition, Func<bool>, CancellationToken, Task> Run, Action<Exception?> OnEnded)
+{
+    /// <summary>Asked after a run has failed: see <see cref="SupervisorInput.Failed"/>.</summary>
+    public Func<Option<bool>> HasMadeProgress { get; init; } = () => None;
+}
 
 /// <summary>Carries out what the <see cref="WorkerSchedule"/> of one member decides. Thread-safe.</summary>
 internal sealed class WorkerRunner : IDisposable
@@ -141,7 +145,7 @@ internal sealed class WorkerRunner : IDisposable
         }
         catch (Exception delay) when (delay is RaftRequestException or ResultLostException)
         {
-            OnJoinFailed(join.Epoch, delay.Message, isRefused: false);
+            OnJoinFailed(join.Epoch, delay.Message, isRefused: delay is RaftRequestException { Cause: RejectionCause.NotAllowed });
         }
         catch (ObjectDisposedException stopped) when (stopped.InnerException is null)
         {
@@ -234,6 +238,7 @@ internal sealed class WorkerRunner : IDisposable
 
         void OnEnded(SupervisorInput outcome)
         {
+            if (outcome is SupervisorInput.Failed failed) outcome = failed with { HasMadeProgress = work.HasMadeProgress() };
             runs.TryRemove(runKey, out _);
             runner.Step(new WorkerInput.RunEnded(runKey, outcome));
         }

@@ -18,6 +18,13 @@ internal sealed record WorkerTable(LeaseTable Leases, ImmutableSortedDictionary<
     /// <summary>The earliest <see cref="GroupState.NextReview"/>.</summary>
     public TimeSpan NextReview { get; init; } = TimeSpan.MaxValue;
 
+    /// <summary>By the names of their groups. A job stays when its group is gone, so that it can become overdue.</summary>
+    public ImmutableSortedDictionary<string, JobState> Jobs { get; init; } =
+        ImmutableSortedDictionary.Create<string, JobState>(StringComparer.Ordinal);
+
+    /// <summary>Grows with each change of the jobs.</summary>
+    public long JobsRevision { get; init; }
+
     public MemberState? Find(MemberKey key) => Groups.GetValueOrDefault(key.Group)?.Members.GetValueOrDefault(key.Id);
 }
 
@@ -46,13 +53,29 @@ internal sealed class WorkerStateMachine(int maxMembers = 2_000, int maxGroups =
 
     public LeaseResult Unwrap(WorkerResult result) => result.Leases!;
 
+    public bool IsAllowed(WorkerCommand command, Func<Guid, bool> isOwn) => command switch
+    {
+        WorkerCommand.Join join => isOwn(join.Member.Id) && isOwn(join.Lease.Holder),
+        WorkerCommand.Report report => isOwn(report.Member.Id),
+        WorkerCommand.Leave(var member) => isOwn(member.Id),
+        WorkerCommand.ForLeases(var inner) => inner.IsAllowed(isOwn),
+        WorkerCommand.ReadJob => true,
+        WorkerCommand.PlanJob plan => isOwn(plan.Owner.Member.Id),
+        WorkerCommand.StartJob start => isOwn(start.Owner.Member.Id),
+        WorkerCommand.CompleteJob done => isOwn(done.Owner.Member.Id),
+        WorkerCommand.Drain or WorkerCommand.Review or WorkerCommand.ForgetJob or WorkerCommand.ReviewJobs => false,
+        _ => throw Unreachable.Case(command),
+    };
+
     public override Option<Timer<WorkerCommand>> GetNextTimer(WorkerTable state)
     {
-        var expiry = state.Leases.GetNextTimer(Wrap);
-        if (state.NextReview == TimeSpan.MaxValue) return expiry;
+        var timer = state.Leases.GetNextTimer(Wrap);
+        var jobReview = JobTable.FindNextReview(state);
+        if (state.NextReview != TimeSpan.MaxValue) Add(new(state.NextReview, new WorkerCommand.Review()));
+        if (jobReview != DateTimeOffset.MaxValue) Add(new(jobReview, new WorkerCommand.ReviewJobs()));
+        return timer;
 
-        var review = new Timer<WorkerCommand>(state.NextReview, new WorkerCommand.Review());
-        return expiry.Match(review.Or, review);
+        void Add(Timer<WorkerCommand> other) => timer = timer.Match(other.Or, other);
     }
 
     public override WorkerTable ApplyRestore(WorkerTable state, bool isCopy, ApplyContext context) =>
@@ -70,6 +93,12 @@ internal sealed class WorkerStateMachine(int maxMembers = 2_000, int maxGroups =
             WorkerCommand.Drain(var node) => (Drain(table, node, context), WorkerResult.Done),
             WorkerCommand.Review => (Review(table, context), WorkerResult.Done),
             WorkerCommand.ForLeases(var inner) => ApplyToLeases(table, inner, context),
+            WorkerCommand.ReadJob(var group) => JobTable.Read(table, group, context.WallClock),
+            WorkerCommand.PlanJob plan => JobTable.Plan(table, plan, context.WallClock),
+            WorkerCommand.StartJob start => JobTable.Start(table, start, context.WallClock),
+            WorkerCommand.CompleteJob done => JobTable.Complete(table, done, context.WallClock),
+            WorkerCommand.ForgetJob(var group) => JobTable.Forget(table, group, context),
+            WorkerCommand.ReviewJobs => (JobTable.Review(table, context.WallClock), WorkerResult.Done),
             _ => throw Unreachable.Case(command),
         };
 
@@ -145,14 +174,19 @@ internal sealed class WorkerStateMachine(int maxMembers = 2_000, int maxGroups =
     {
         var before = table.Groups.GetValueOrDefault(name);
         var ownLoads = SumShares(before);
-        var (group, leases) = new GroupBalancer(changed, table.Leases, GetOtherLoad, context).Run();
+
+        // Each new replica would otherwise interrupt a job that is running.
+        var keepsOwner = table.Jobs.GetValueOrDefault(name) is { Attempt: not null };
+        var (group, leases) = new GroupBalancer(changed, table.Leases, keepsOwner ? _ => 0 : GetOtherLoad, context).Run();
         var isForgotten = group.Members.IsEmpty && group.KeptUntil <= context.ElapsedTime;
         var groups = isForgotten ? table.Groups.Remove(name) : table.Groups.SetItem(name, group);
-        return new(leases, groups, table.Revision + 1)
+        return table with
         {
+            Leases = leases,
+            Groups = groups,
+            Revision = table.Revision + 1,
             MembersRevision = table.MembersRevision + (before?.Members.Count == group.Members.Count ? 0 : 1),
             Loads = ReplaceShares(table.Loads, ownLoads, SumShares(group)),
-            NextReview = table.NextReview,
         };
 
         int GetOtherLoad(Guid holder) => table.Loads.GetValueOrDefault(holder) - ownLoads.GetValueOrDefault(holder);

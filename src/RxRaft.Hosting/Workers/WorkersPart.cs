@@ -23,8 +23,14 @@ internal static class WorkersPart
     public static readonly RaftQuery<WorkerTable, string, Share[]> Shares =
         new("shares", (table, group) => [.. GetShares(table, group)]) { GetRevision = GetRevision };
 
+    public static readonly RaftQuery<WorkerTable, string, bool> IsJobWaiting =
+        new("is-job-waiting", (table, group) => table.Jobs.GetValueOrDefault(group) is { Phase: JobPhase.Waiting })
+        {
+            GetRevision = table => ((WorkerTable)table!).JobsRevision,
+        };
+
     public static readonly RaftPart<WorkerTable, WorkerCommand, WorkerResult> Instance =
-        new("workers", new WorkerStateMachine(), Assignments, Members, Shares) { Describe = Describe };
+        new("workers", new WorkerStateMachine(), Assignments, Members, Shares, IsJobWaiting) { Describe = Describe };
 
     public static string GetName(PartitionState state) => $"{state}".ToLowerInvariant();
 
@@ -35,6 +41,7 @@ internal static class WorkersPart
 
     private static IEnumerable<PartTable> Describe(WorkerTable table, DateTimeOffset now) =>
     [
+        .. table.Jobs.IsEmpty ? [] : new[] { JobTable.Describe(table) },
         new("members", ["group", "value", "partitions", "state", .. LeaseTable.Columns],
             from entry in table.Groups
             from member in entry.Value.Members.Values

@@ -5,6 +5,9 @@ namespace RxRaft.Testing;
 /// <summary>Runs an application around each node of one cluster. RxRaft.Hosting.Testing implements it with .NET hosts.</summary>
 internal interface INodeHosts : IDisposable
 {
+    /// <summary>By how much the date of the applications is ahead of the cluster's scheduler.</summary>
+    TimeSpan DateOffset { get; }
+
     /// <summary>Creates the process for one start of a node. It does not run yet.</summary>
     INodeHost Create(SimulatedNode node);
 

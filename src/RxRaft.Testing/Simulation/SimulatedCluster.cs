@@ -48,7 +48,7 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
         determinism = new(properties);
         if (options.CheckDeterminism) options = determinism.AddTo(options);
         nodesById = NodeMap.From(Nodes.Select(id => (id, new SimulatedNode(
-            id, options, scheduler, Network, random.Fork(), () => Now, () => scheduler.Now + SkippedTime, PublishEvent, OnEffectStarting)))
+            id, options, scheduler, Network, random.Fork(), () => Now, GetDate, PublishEvent, OnEffectStarting)))
             .ToList());
         Hosts = options.CreateHosts?.Invoke(this);
     }
@@ -404,6 +404,9 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
 
     /// <summary>The sum of all calls of <see cref="AdvanceDate"/>.</summary>
     internal TimeSpan SkippedTime { get; private set; }
+
+    /// <summary>What a right wall clock shows. With services it is their date, which they may compare with that of a command.</summary>
+    internal DateTimeOffset GetDate() => Scheduler.Now + SkippedTime + (Hosts?.DateOffset ?? TimeSpan.Zero);
 
     internal DateTimeOffset GetWallClock(NodeId node) => nodesById[node].GetWallClock();
 

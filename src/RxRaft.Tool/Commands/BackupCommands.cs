@@ -11,14 +11,22 @@ internal static class BackupCommands
         var data = CommandExtensions.CreateDataOption();
         var stale = new Option<bool>("--stale") { Description = "Work without a leader: take the latest log among the nodes." };
         var force = new Option<bool>("--force") { Description = "Replace an existing file." };
-        return new Command("backup", "Save the state of the cluster in one file.") { file, stale, force, data }
+        var keep = new Option<ulong?>("--keep")
+        {
+            HelpName = "count",
+            Description = "Take the argument as a directory. Name the file by the date, and keep only this number of such files.",
+            CustomParser = CommandExtensions.ParseNumber,
+        };
+        return new Command("backup", "Save the state of the cluster in one file.") { file, stale, force, keep, data }
             .WithConnectionOptions().WithAction(async (input, output, cancellationToken) =>
             {
-                var path = input.GetRequiredValue(file);
+                var series = input.GetValue(keep) is { } count ? new BackupSeries(input.GetRequiredValue(file), count) : null;
+                var path = series?.CreatePath(DateTime.UtcNow) ?? input.GetRequiredValue(file);
                 RequireDestination(path, input.GetValue(force));
                 var info = input.GetDirectory(data) is { } directory
                     ? await Save(destination => ReadDirectoryAsync(directory, destination, output, cancellationToken))
                     : await SaveFromBestNodeAsync(input, input.GetValue(stale), Save, output, cancellationToken);
+                series?.DeleteOld(latest: path);
                 output.Print(info, $"Saved {path}: {Describe(info)}");
                 return ExitCode.Success;
 
@@ -40,8 +48,13 @@ internal static class BackupCommands
     }
 
     /// <summary>Keeps a mistyped name from looking like a damaged backup.</summary>
-    public static string RequireFile(string path) =>
-        File.Exists(path) ? path : throw new ToolException(ExitCode.Usage, $"There is no file '{path}': name a backup");
+    public static string RequireFile(string path)
+    {
+        if (File.Exists(path)) return path;
+
+        var others = string.Join(", ", BackupSeries.List(GetFolder(path)).Take(5).Select(Path.GetFileName));
+        throw new ToolException(ExitCode.Usage, $"There is no file '{path}': name a backup{(others == "" ? "" : $", such as {others}")}");
+    }
 
     private static string Describe(BackupInfo info) =>
         $"cluster {info.Cluster} up to entry {info.LastIndex}, {Output.FormatBytes(info.FileBytes)}, "

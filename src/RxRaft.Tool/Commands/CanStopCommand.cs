@@ -4,7 +4,7 @@ using System.Net.Http;
 
 namespace RxRaft.Tool;
 
-/// <summary>The check before each step of a rollout. Its JSON is the status of the cluster.</summary>
+/// <summary>The checks before a rollout and each of its steps. Their JSON is the status of the cluster.</summary>
 internal static class CanStopCommand
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(500);
@@ -21,6 +21,31 @@ internal static class CanStopCommand
                 using var client = input.Connect();
                 var status = await CheckAsync(client, id, input.GetValue(wait) ? client.MaxWait : TimeSpan.Zero, output, cancellationToken);
                 output.Print(status, $"{id} may stop now.");
+                return ExitCode.Success;
+            });
+    }
+
+    public static Command CreateForRollout()
+    {
+        var nodes = new Option<string[]>("--nodes") { Description = "The nodes that will run afterwards, such as 1,2,3.", Required = true };
+        return new Command("can-roll-out", "Check that each voter could restart now, and that none would be left out.") { nodes }
+            .WithConnectionOptions()
+            .WithAction(async (input, output, cancellationToken) =>
+            {
+                var remaining = CommandExtensions.SplitValues(input.GetValue(nodes)).Select(CommandExtensions.ParseId).ToList();
+                using var client = input.Connect();
+                var status = (await client.AskAllAsync(cancellationToken)).Best;
+                if (status.Leader is null) throw new ToolException(ExitCode.Unavailable, "There is no leader: see rxraft status");
+
+                foreach (var voter in status.Members.Where(member => member.IsVoter).Select(member => new NodeId(member.Id)))
+                {
+                    if (!remaining.Contains(voter))
+                        throw new ToolException(ExitCode.Refused, $"{voter} is still a voter: first run rxraft remove {voter.Value}");
+
+                    await CheckAsync(client, voter, maxWait: TimeSpan.Zero, output, cancellationToken);
+                }
+
+                output.Print(status, "The nodes may restart, one at a time.");
                 return ExitCode.Success;
             });
     }

@@ -1,9 +1,10 @@
 using System.CommandLine;
+using RxRaft.Transport;
 using static RxRaft.Tool.CommandExtensions;
 
 namespace RxRaft.Tool;
 
-/// <summary>Creates certificates for TLS between the nodes.</summary>
+/// <summary>Creates certificates for nodes, clients and operators.</summary>
 internal static class CertsCommand
 {
     private const int DefaultDays = 365;
@@ -12,39 +13,54 @@ internal static class CertsCommand
     {
         var cluster = new Option<string>("--cluster") { Description = "The name of the cluster.", Required = true };
         var nodes = new Option<string[]>("--nodes") { Description = "The nodes to add or renew, such as 1,2,3." };
-        var client = new Option<bool>("--client") { Description = "Add or renew the certificate of remote clients." };
+        var shared = new Option<bool>("--shared") { Description = "Give all these nodes one certificate, as a StatefulSet needs." };
+        var clients = new Option<string[]>("--clients") { Description = "The clients and operators to add or renew, such as shop,ada." };
         var folder = new Option<string>("--out") { Description = "The directory. An authority in it is used again.", Required = true };
         var days = new Option<ulong?>("--days") { Description = $"The lifetime. Default: {DefaultDays}.", CustomParser = ParseNumber };
-        return new Command("certs", "Create an authority and node certificates for a trial.") { cluster, nodes, client, folder, days }
+        return new Command("certs", "Create an authority, and certificates.") { cluster, nodes, shared, clients, folder, days }
             .WithAction((input, output, _) =>
             {
-                var ids = SplitValues(input.GetValue(nodes)).Select(NodeId? (id) => ParseId(id)).Distinct().ToList();
-                if (input.GetValue(client)) ids.Add(null);
+                var ids = SplitValues(input.GetValue(nodes)).Select(ParseId).Distinct();
+                var name = ParseCluster(input.GetRequiredValue(cluster));
+                var subjects = ListSubjects(name, [.. ids], input.GetValue(shared), SplitValues(input.GetValue(clients)));
                 var (path, lifetime) = (input.GetRequiredValue(folder), input.GetValue(days) ?? DefaultDays);
-                if (ids.Count == 0) throw new ToolException(ExitCode.Usage, "--nodes is empty: list ids, such as 1,2,3, or give --client");
+                if (subjects is []) throw new ToolException(ExitCode.Usage, "--nodes is empty: list ids, such as 1,2,3, or give --clients");
                 if (path.Length == 0 || File.Exists(path)) throw new ToolException(ExitCode.Usage, $"--out is '{path}': name a directory");
                 if (lifetime is 0 or > CertificateDirectory.AuthorityDays)
                     throw new ToolException(ExitCode.Usage, $"--days is {lifetime}, but must be 1 to {CertificateDirectory.AuthorityDays}");
 
-                Issue(new(path, ParseCluster(input.GetRequiredValue(cluster))), ids, (int)lifetime, output);
+                Issue(new(path, name), subjects, (int)lifetime, output);
                 return Task.FromResult(ExitCode.Success);
             });
     }
 
-    private static void Issue(CertificateDirectory directory, List<NodeId?> ids, int days, Output output)
+    private static List<CertificateSubject> ListSubjects(ClusterName cluster, NodeId[] nodes, bool isShared, string[] clients)
+    {
+        if (clients.FirstOrDefault(name => !CertificateOwner.IsValidName(name)) is { } invalid)
+            throw new ToolException(ExitCode.Usage, $"--clients has the name '{invalid}': {CertificateOwner.NameRule}");
+
+        List<CertificateSubject> subjects = isShared && nodes is not []
+            ? [new("all nodes", "nodes", [.. nodes.Select(id => NodeCertificate.GetUriName(cluster, id))], IsNode: true)]
+            : [.. nodes.Select(id => new CertificateSubject($"{id}", $"node-{id.Value}", [NodeCertificate.GetUriName(cluster, id)], true))];
+        foreach (var name in clients.Distinct())
+            subjects.Add(new(name, $"client-{name}", [NodeCertificate.GetClientUriName(cluster, name)], IsNode: false));
+        return subjects;
+    }
+
+    private static void Issue(CertificateDirectory directory, List<CertificateSubject> subjects, int days, Output output)
     {
         var isNew = !directory.HasAuthority;
         using var authority = isNew ? directory.CreateAuthority() : directory.LoadAuthority();
-        var issued = ids.ConvertAll(id => directory.Issue(authority, id, days));
-        output.Print(new { CertificateAuthorityPath = directory.AuthorityPath, IsNewAuthority = isNew, Nodes = issued },
+        var issued = subjects.ConvertAll(subject => directory.Issue(authority, subject, days));
+        output.Print(new { CertificateAuthorityPath = directory.AuthorityPath, IsNewAuthority = isNew, Certificates = issued },
         [
             $"{(isNew ? "Created an" : "Used the existing")} authority. Keep {directory.AuthorityKeyPath} secret: no node needs it.",
-            .. issued.SelectMany(node => new[]
+            .. issued.SelectMany(one => new[]
             {
                 "",
-                $"Settings of {(node.Id is { } id ? $"S{id}" : "remote clients")}, valid until {node.Expires:u}:",
-                $"  Raft__Tls__CertificatePath={node.CertificatePath}",
-                $"  Raft__Tls__PrivateKeyPath={node.PrivateKeyPath}",
+                $"Settings of {one.Name}, valid until {one.Expires:u}:",
+                $"  Raft__Tls__CertificatePath={one.CertificatePath}",
+                $"  Raft__Tls__PrivateKeyPath={one.PrivateKeyPath}",
                 $"  Raft__Tls__CertificateAuthorityPath={directory.AuthorityPath}",
             }),
         ]);

@@ -11,5 +11,6 @@ internal interface ILeaseRenewer
     byte[] Renew(ReadOnlyMemory<byte> request);
 
     /// <summary>Answers a request of a remote client. A follower forwards it to its leader.</summary>
-    Task<byte[]> RenewAtLeaderAsync(ReadOnlyMemory<byte> request, CancellationToken cancellationToken);
+    /// <returns>Null if the leases are those of another client.</returns>
+    Task<byte[]?> RenewAtLeaderAsync(ReadOnlyMemory<byte> request, Func<Guid, bool> isOwn, CancellationToken cancellationToken);
 }

@@ -12,6 +12,7 @@ public abstract class RaftPart
         if (!PartLevel.IsValidName(name))
             throw new ArgumentException(TextFormat.Invariant(
                 $"A part has the name '{name}': use 1 to {PartLevel.MaxNameLength} of the characters a-z, 0-9 and '-'"), nameof(name));
+        if (name == ClientRights.Main) throw new ArgumentException($"The name '{name}' is reserved: give the part another", nameof(name));
 
         Name = name;
         Queries = queries.ToValueList();
@@ -65,10 +66,16 @@ public sealed class RaftPart<TState, TCommand, TResult> : RaftPart
     /// <remarks>The second argument is the current date at that node, so that a table can show ages.</remarks>
     public Func<TState, DateTimeOffset, IEnumerable<PartTable>> Describe { get; init; } = (_, _) => [];
 
+    /// <summary>Null if a client that may change the part may send every command.</summary>
+    internal CommandAdmission<TCommand>? Admit { get; init; }
+
     internal override PartSupport Support => new(Name, StateMachine.MinFeatureLevel, StateMachine.MaxFeatureLevel);
 
     internal override T Accept<T>(IPartVisitor<T> visitor) => visitor.Visit(this);
 }
+
+/// <summary>Refuses the command of a remote client, or returns it as it enters the log. Runs at the node that receives it.</summary>
+internal delegate Either<RequestOutcome.Rejected, TCommand> CommandAdmission<TCommand>(TCommand command, ClientAccess client);
 
 /// <summary>A function that needs the types of a part.</summary>
 internal interface IPartVisitor<out T>

@@ -5,6 +5,7 @@ using System.Reactive.Linq;
 using System.Reactive.Subjects;
 using System.Threading;
 using System.Threading.Tasks;
+using Google.Protobuf;
 
 namespace RxRaft;
 
@@ -26,6 +27,8 @@ internal sealed class ConnectionPool : IAsyncDisposable
         this.options = options;
         Observers = new(options);
         hello = NodeLink.CreateHello(options.ClusterName, version);
+        hello.ClientSecret = ByteString.CopyFrom(options.Network.CreateSecret());
+        Ids = new(hello.ClientSecret.Memory);
         reports.DeliverOn(options.Network.Workers).Subscribe(RunAndIgnoreFailure);      // a logger may block
         Loop = options.Network.StartLoop($"raft client of {options.Cluster}", Halt);
         try
@@ -52,6 +55,8 @@ internal sealed class ConnectionPool : IAsyncDisposable
     public CancellationToken Closed => disposed.Token;
 
     public ClientObservers Observers { get; }
+
+    public ClientIds Ids { get; }
 
     public Route Route { get; private set; }
 

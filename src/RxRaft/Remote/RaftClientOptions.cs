@@ -19,7 +19,7 @@ public sealed record RaftClientOptions
 
     /// <summary>
     /// The client's certificate and the cluster's authorities, if the nodes use TLS. The certificate has the URI
-    /// <c>rxraft://cluster/client</c> or the DNS name <c>client.cluster.rxraft</c>, or is that of a node. <c>rxraft certs --client</c>
+    /// <c>rxraft://cluster/client/name</c> or the DNS name <c>client-name.cluster.rxraft</c>. <c>rxraft certs --clients</c>
     /// creates one. New connections use changed files after about 2 s, unless a handshake would fail with them.
     /// </summary>
     public TlsOptions? Tls { get; set; }

@@ -17,6 +17,7 @@ internal sealed class ClientConnection : IDisposable
 {
     private readonly Connection connection;
     private readonly ClientVersion client;
+    private readonly ClientAccess access;
     private readonly IRequestHandler handler;
     private readonly TcpTransportOptions options;
     private readonly ReducerRunner<Credits, CreditInput, CreditEffect> credits;
@@ -33,9 +34,10 @@ internal sealed class ClientConnection : IDisposable
     private int creditsInUse;
     private bool awaitsCredits, isStatusQueued;
 
-    private ClientConnection(Connection connection, ClientVersion client, IRequestHandler handler, TcpTransportOptions options)
+    private ClientConnection(
+        Connection connection, ClientVersion client, ClientAccess access, IRequestHandler handler, TcpTransportOptions options)
     {
-        (this.connection, this.client, this.handler, this.options) = (connection, client, handler, options);
+        (this.connection, this.client, this.access, this.handler, this.options) = (connection, client, access, handler, options);
         credits = new(Loop, Credits.Start(options.FrameTimeout, Loop.Time), () => new CreditInput.Tick(connection.Traffic), Execute);
         replies = CreateLane(lane => Loop.Schedule(lane.Execute));
         commandReplies = CreateLane(handler.QueueContinuation);
@@ -47,8 +49,9 @@ internal sealed class ClientConnection : IDisposable
     private IEventLoop Loop => connection.Loop;
 
     /// <summary>Serves a client until its connection or the node ends. Call it on the loop of the connection.</summary>
-    public static void Serve(Connection connection, ClientVersion client, IRequestHandler handler, TcpTransportOptions options) =>
-        new ClientConnection(connection, client, handler, options).Start();
+    public static void Serve(
+        Connection connection, ClientVersion client, ClientAccess access, IRequestHandler handler, TcpTransportOptions options) =>
+        new ClientConnection(connection, client, access, handler, options).Start();
 
     public void Dispose()
     {
@@ -120,7 +123,7 @@ internal sealed class ClientConnection : IDisposable
 
         hasQueuedCommands |= request.Command is not null;
         if (request.Command is { } command)
-            CloseOnFailure(scope.Handler.EnqueueAsync(command, scope.Client, In(commandReplies), ended.Token));
+            CloseOnFailure(scope.Handler.EnqueueAsync(command, scope, In(commandReplies), ended.Token));
         else if (request.Read is { } query) AddRead(scope, In(readReplies), query);
         else if (request.HasRenew) RenewOnWorker(scope, request, cost);
         else if (request is not { Observe: null, Subscribe: null })
@@ -133,18 +136,27 @@ internal sealed class ClientConnection : IDisposable
     /// <returns>Null if the request was rejected.</returns>
     private RequestScope? FindScope(Request request, ReplyTarget target)
     {
-        if (request.Ping is not null) return new(handler, client);
+        if (request.Ping is not null) return new(handler, client, access);
 
-        var found = handler.GetHandler(request.Part?.Name ?? PartLevel.Main);
+        var name = request.Part?.Name ?? PartLevel.Main;
+        var found = handler.GetHandler(name);
         if (found.Case is not IRequestHandler own)
         {
             target.Reject((RequestOutcome.Rejected)found);
             return null;
         }
 
-        return new(own, request.Part is { } part
+        var isWrite = request is { Read: null, ReadStale: null, Observe: null, Subscribe: null };
+        if (access.Check(name, isWrite) is { } refusal)
+        {
+            target.Reject(refusal);
+            return null;
+        }
+
+        var version = request.Part is { } part
             ? client with { MinFeatureLevel = part.MinFeatureLevel, MaxFeatureLevel = part.MaxFeatureLevel }
-            : client);
+            : client;
+        return new(own, version, access);
     }
 
     private void AddRead(RequestScope scope, ReplyTarget target, Query query)
@@ -166,14 +178,14 @@ internal sealed class ClientConnection : IDisposable
     }
 
     private async Task AnswerAsync(RequestScope scope, Request request, ReplyTarget target) =>
-        target.Send(await scope.Handler.ExecuteAsync(request, scope.Client, ended.Token).ContinueInline());
+        target.Send(await scope.Handler.ExecuteAsync(request, scope, ended.Token).ContinueInline());
 
     private void RenewOnWorker(RequestScope scope, Request request, int cost) =>
         options.Network.Workers.Run(() => CloseOnFailure(RenewAsync(scope, request, cost)));
 
     private async Task RenewAsync(RequestScope scope, Request request, int cost)
     {
-        var createReply = await scope.Handler.ExecuteAsync(request, scope.Client, ended.Token).ContinueInline();
+        var createReply = await scope.Handler.ExecuteAsync(request, scope, ended.Token).ContinueInline();
         renewalReplies.AddAndWrite(new(request.Id, cost, createReply));
     }
 

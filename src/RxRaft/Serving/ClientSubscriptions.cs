@@ -63,7 +63,7 @@ internal sealed class ClientSubscriptions(
 
     private async Task ObserveAsync(RequestScope scope, Request request, Entry entry, ReplyTarget target, CancellationToken ended)
     {
-        var readLatest = await scope.Handler.ExecuteAsync(request, scope.Client, ended).ContinueInline();
+        var readLatest = await scope.Handler.ExecuteAsync(request, scope, ended).ContinueInline();
         target.Send(static () => null);
         var sender = new ValueSender(scope.Handler, request.Observe, new(values, target.Id, Cost: 0), loop);
         entry.Sender.Disposable = sender.Start(readLatest, onEnded: () => loop.Schedule(() => Remove(target.Id)));

@@ -1,3 +1,4 @@
+using System.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 using RxRaft.Wire;
@@ -9,14 +10,17 @@ namespace RxRaft;
 internal sealed class CommandHandler<TState, TCommand, TResult>(
     RaftNode<TState, TCommand, TResult> node, ServedMachine<TState, TCommand, TResult> machine)
 {
+    private readonly CommandAdmission<TCommand>? admit =
+        (node.Runtime.Options.Parts.FirstOrDefault(part => part.Name == node.Part) as RaftPart<TState, TCommand, TResult>)?.Admit;
+
     /// <summary>One delegate for all commands.</summary>
     private Func<RequestOutcome<TResult>, Reply> CreateReply =>
         field ??= outcome => outcome.HasResult ? CreateResult(outcome.GetResult()) : machine.CreateFailure(outcome);
 
     /// <inheritdoc cref="IRequestHandler.EnqueueAsync"/>
-    public Task EnqueueAsync(Command command, ClientVersion client, ReplyTarget target, CancellationToken cancellationToken)
+    public Task EnqueueAsync(Command command, RequestScope scope, ReplyTarget target, CancellationToken cancellationToken)
     {
-        var accepted = Accept(command, client);
+        var accepted = Accept(command, scope);
         if (accepted.IsLeft)
         {
             target.Reject((Rejected)accepted);
@@ -71,12 +75,12 @@ internal sealed class CommandHandler<TState, TCommand, TResult>(
             : null;
     }
 
-    private Either<Rejected, PreparedCommand> Accept(Command command, ClientVersion client)
+    private Either<Rejected, PreparedCommand> Accept(Command command, RequestScope scope)
     {
-        if (machine.FindTooOld(client) is { } tooOld) return tooOld;
+        if (machine.FindTooOld(scope.Client) is { } tooOld) return tooOld;
         if (FindMalformedField(command) is { } problem) return new Rejected(RejectionCause.InvalidRequest, problem);
 
-        var read = Prepare(command);
+        var read = Prepare(command, scope.Access);
         return read.IsRight ? CheckSize((PreparedCommand)read) : read;
     }
 
@@ -92,13 +96,20 @@ internal sealed class CommandHandler<TState, TCommand, TResult>(
 
     /// <summary>Only a command that this node can read may enter the log. Otherwise all nodes would stop applying.</summary>
     /// <remarks>The client's level counts, too. An old node can read a new value of an enum, but does not know that it is new.</remarks>
-    private Either<Rejected, PreparedCommand> Prepare(Command command)
+    private Either<Rejected, PreparedCommand> Prepare(Command command, ClientAccess client)
     {
         if (command.FeatureLevel > node.StateMachine.MaxFeatureLevel) return new PreparedCommand(Bytes: default, command.FeatureLevel);
 
         try
         {
             var value = node.StateMachine.CommandSerializer.Deserialize(command.Command_.Memory) ?? throw new FormatException("It is null");
+            if (admit?.Invoke(value, client) is { } admitted)
+            {
+                if (admitted.IsLeft) return (Rejected)admitted;
+
+                value = (TCommand)admitted;
+            }
+
             var prepared = PreparedCommand.Create(node.StateMachine, value, machine.Requests.Queue, source: command.Command_.Memory);
             return prepared with { FeatureLevel = Math.Max(prepared.FeatureLevel, command.FeatureLevel) };
         }

@@ -25,11 +25,11 @@ internal interface IRequestHandler
     RequestOutcome.Rejected? FindRejection(ClientVersion client);
 
     /// <summary>Makes one attempt of a request, except a command or a read. A query uses the latest state for each reply.</summary>
-    Task<Func<Reply>> ExecuteAsync(Request request, ClientVersion client, CancellationToken cancellationToken);
+    Task<Func<Reply>> ExecuteAsync(Request request, RequestScope scope, CancellationToken cancellationToken);
 
     /// <summary>Queues one attempt of a command. Call <see cref="ProcessCommands"/> after the last one that has arrived.</summary>
     /// <returns>Completes when the attempt is queued or answered, which is nearly always at once.</returns>
-    Task EnqueueAsync(Command command, ClientVersion client, ReplyTarget target, CancellationToken cancellationToken);
+    Task EnqueueAsync(Command command, RequestScope scope, ReplyTarget target, CancellationToken cancellationToken);
 
     /// <summary>Lets the node process the queued commands.</summary>
     void ProcessCommands();
@@ -44,5 +44,5 @@ internal interface IRequestHandler
     Either<RequestOutcome.Rejected, IFeedSender> Subscribe(Subscription request, ClientVersion client, FeedOutput output);
 }
 
-/// <summary>The state machine that a request is for, and the client's version of it.</summary>
-internal readonly record struct RequestScope(IRequestHandler Handler, ClientVersion Client);
+/// <summary>The state machine that a request is for, the client's version of it, and who the client is.</summary>
+internal readonly record struct RequestScope(IRequestHandler Handler, ClientVersion Client, ClientAccess Access);

@@ -64,22 +64,22 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
 
     public Rejected? FindRejection(ClientVersion client) => machine.FindRejection(client);
 
-    public Task<Func<Reply>> ExecuteAsync(Request request, ClientVersion client, CancellationToken cancellationToken) =>
+    public Task<Func<Reply>> ExecuteAsync(Request request, RequestScope scope, CancellationToken cancellationToken) =>
         request.KindCase switch
         {
             Request.KindOneofCase.Ping => Task.FromResult(GetStatus),
-            _ when machine.FindTooOld(client) is { } tooOld => Task.FromResult(tooOld.ToReply),
+            _ when machine.FindTooOld(scope.Client) is { } tooOld => Task.FromResult(tooOld.ToReply),
             Request.KindOneofCase.OpenSession => commands.OpenSessionAsync(request.OpenSession.IsOrdered, cancellationToken),
             Request.KindOneofCase.ClaimStream => commands.ClaimStreamAsync(request.ClaimStream, cancellationToken),
-            Request.KindOneofCase.Observe => queries.ObserveAsync(request.Observe, client, cancellationToken),
-            Request.KindOneofCase.ReadStale => Task.FromResult(queries.ReadStale(request.ReadStale, client)),
-            Request.KindOneofCase.Renew => RenewAsync(request.Renew, cancellationToken),
+            Request.KindOneofCase.Observe => queries.ObserveAsync(request.Observe, scope.Client, cancellationToken),
+            Request.KindOneofCase.ReadStale => Task.FromResult(queries.ReadStale(request.ReadStale, scope.Client)),
+            Request.KindOneofCase.Renew => RenewAsync(request.Renew, scope.Access, cancellationToken),
             _ => Task.FromResult(() => Rejections.CreateReply(
                 RejectionCause.InvalidRequest, $"{node.Id} does not know this kind of request: update RxRaft there")),
         };
 
-    public Task EnqueueAsync(Command command, ClientVersion client, ReplyTarget target, CancellationToken cancellationToken) =>
-        commands.EnqueueAsync(command, client, target, cancellationToken);
+    public Task EnqueueAsync(Command command, RequestScope scope, ReplyTarget target, CancellationToken cancellationToken) =>
+        commands.EnqueueAsync(command, scope, target, cancellationToken);
 
     public Task<Func<Query, Reply>> ReadAsync(int count, ClientVersion client, CancellationToken cancellationToken) =>
         queries.ReadAsync(count, client, cancellationToken);
@@ -104,13 +104,15 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
     private static bool IsReady(NodeState state) =>
         !state.IsShuttingDown && !state.IsServicePaused && !state.HasAlarm(AlarmKind.ApplyStopped);
 
-    private async Task<Func<Reply>> RenewAsync(ByteString request, CancellationToken cancellationToken)
+    private async Task<Func<Reply>> RenewAsync(ByteString request, ClientAccess client, CancellationToken cancellationToken)
     {
         try
         {
             var renewed = node.LeaseRenewer is { } renewer
-                ? await renewer.RenewAtLeaderAsync(request.Memory, cancellationToken).ContinueInline()
+                ? await renewer.RenewAtLeaderAsync(request.Memory, client.Owns, cancellationToken).ContinueInline()
                 : [];
+            if (renewed is null) return client.RefuseForeignLease().ToReply;
+
             return () => machine.CreateValue(LogIndex.Zero, UnsafeByteOperations.UnsafeWrap(renewed));
         }
         catch (Exception failure)

@@ -16,15 +16,24 @@ internal sealed class ServedStateMachines(
     public void Start()
     {
         foreach (var part in node.Runtime.Options.Parts) part.Accept(this);
+        RequireKnownPartsInRights();
 
         // Any handler can do what concerns the whole node.
         var first = handlers.Values.First();
         clients.FindRejection = (part, client) => handlers.GetValueOrDefault(part)?.FindRejection(client);
-        clients.Handler = (connection, client) => ClientConnection.Serve(connection, client, first, clients.Options);
+        clients.Handler = (connection, client, access) => ClientConnection.Serve(connection, client, access, first, clients.Options);
     }
 
     public Either<RequestOutcome.Rejected, IRequestHandler> Get(string part) =>
         handlers.TryGetValue(part, out var handler) ? Right(handler) : RejectMissing(part);
+
+    private void RequireKnownPartsInRights()
+    {
+        var served = handlers.Keys.Select(ClientRights.GetName).ToList();
+        foreach (var (client, rights) in clients.Options.Clients)
+            if (rights.Read.Concat(rights.Write).Except(served).FirstOrDefault() is { } unknown)
+                throw new ArgumentException($"Clients:{client} names the part '{unknown}': {node.Id} serves {string.Join(", ", served)}");
+    }
 
     private RequestOutcome.Rejected RejectMissing(string part) => part == PartLevel.Main
         ? new RequestOutcome.Rejected(

@@ -30,6 +30,9 @@ internal interface INetwork
     /// <summary>Returns a new generator, for jitter.</summary>
     Randomness CreateRandomness();
 
+    /// <summary>Returns 16 bytes that nobody can guess.</summary>
+    byte[] CreateSecret();
+
     /// <inheritdoc cref="ProcessHeadroom.FindShortage"/>
     string? FindShortage(Headroom reserve);
 

@@ -50,4 +50,7 @@ internal interface IRemoteCertificate
 
     /// <summary>Says why a remote client cannot use it; null if it can.</summary>
     string? FindClientProblem();
+
+    /// <summary>Returns the client or node that it names; null if there is none.</summary>
+    CertificateOwner? FindOwner();
 }

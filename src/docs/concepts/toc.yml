@@ -1,3 +1,5 @@
+- name: Two shapes
+  href: shapes.md
 - name: The reducer
   href: reducer.md
 - name: Guarantees

@@ -4,6 +4,10 @@
   href: hosting.md
 - name: Leader work
   href: leader-work.md
+- name: Jobs
+  href: jobs.md
+- name: Fencing in your database
+  href: databases.md
 - name: State machines
   href: state-machines.md
 - name: Idempotency

@@ -6,10 +6,14 @@
   href: troubleshooting.md
 - name: Deploying a cluster
   href: deploying.md
+- name: Kubernetes
+  href: kubernetes.md
 - name: Native AOT
   href: native.md
 - name: TLS and certificates
   href: tls.md
+- name: Clients, operators and their rights
+  href: access.md
 - name: Rolling restarts and upgrades
   href: upgrading.md
 - name: Changing the members

@@ -301,7 +301,8 @@ public sealed class ClientConnectionTests : IDisposable
     }
 
     private void Serve(TimeSpan frameTimeout) => ClientConnection.Serve(
-        nodeSide, ClientVersion.Unknown, node, new(Name, new(1), new(process.Host, 0)) { FrameTimeout = frameTimeout, Network = process });
+        nodeSide, ClientVersion.Unknown, new(name: null, rights: null, new(default), _ => { }), node,
+        new(Name, new(1), new(process.Host, 0)) { FrameTimeout = frameTimeout, Network = process });
 
     private void Connect()
     {
@@ -383,12 +384,12 @@ public sealed class ClientConnectionTests : IDisposable
 
         public Reply GetStatus() => new() { Status = new() };
 
-        public async Task<Func<Reply>> ExecuteAsync(Request request, ClientVersion client, CancellationToken cancellationToken) =>
+        public async Task<Func<Reply>> ExecuteAsync(Request request, RequestScope scope, CancellationToken cancellationToken) =>
             request.Ping is not null ? GetStatus
             : request.HasRenew ? () => new() { Value = new() }
             : await AnswerAsync(count: 1, cancellationToken).ContinueInline();
 
-        public async Task EnqueueAsync(Command command, ClientVersion client, ReplyTarget target, CancellationToken cancellationToken) =>
+        public async Task EnqueueAsync(Command command, RequestScope scope, ReplyTarget target, CancellationToken cancellationToken) =>
             target.Send(await AnswerAsync(count: 1, cancellationToken).ContinueInline());
 
         public void ProcessCommands() => ProcessCount++;

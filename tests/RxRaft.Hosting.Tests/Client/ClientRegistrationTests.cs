@@ -99,7 +99,8 @@ public sealed class ClientRegistrationTests
         var address = $"{FreePorts.GetEndPoint()}";
         var section = TestOptions.CreateSection(("Cluster", "test"), ("Addresses:0", address), ("RequestTimeout", "00:01:00"));
         using var client = ClientContract.CreateHost(services =>
-            services.AddRaftClient(section, ListStateMachine.Instance).Services.AddHealthChecks().AddRaftLiveness().AddRaftReadiness());
+            services.AddRaftClient(section, ListStateMachine.Instance).Services.AddHealthChecks().AddRaftLiveness()
+                .AddRaftReadiness(HealthStatus.Unhealthy));
         using var node = ClientContract.CreateHost(services =>
             services.AddRaft(CreateNodeSection(address), ListStateMachine.Instance).ServeClients());
         var health = client.Services.GetRequiredService<HealthCheckService>();

@@ -19,8 +19,8 @@ public sealed class ClientTlsTests
     private static readonly X509Certificate2 Ours = CreateAuthority("ours"), Theirs = CreateAuthority("theirs");
 
     [Theory]
-    [InlineData("rxraft://test/client")]
-    [InlineData("client.test.rxraft")]
+    [InlineData("rxraft://test/client/shop")]
+    [InlineData("client-shop.test.rxraft")]
     [InlineData("rxraft://test/7")]
     public async Task Certificate_for_clients_or_of_a_node_is_accepted(string name)
     {
@@ -41,7 +41,7 @@ public sealed class ClientTlsTests
             "may require TLS", await RaftClientTests.GetFirstProblem(cluster, options => options), StringComparison.Ordinal);
         Assert.Contains(
             "may not trust", await RaftClientTests.GetFirstProblem(cluster,
-                options => options with { Tls = Issue("client.test.rxraft", Theirs) }),
+                options => options with { Tls = Issue("client-shop.test.rxraft", Theirs) }),
             StringComparison.Ordinal);
     }
 
@@ -49,7 +49,7 @@ public sealed class ClientTlsTests
     public async Task Node_refuses_a_trusted_certificate_for_another_cluster()
     {
         await using var cluster = StartCluster();
-        using var tls = SocketNetwork.Default.StartTls(new(Issue("rxraft://other/client", Ours), ServingCluster.Name, "test"));
+        using var tls = SocketNetwork.Default.StartTls(new(Issue("rxraft://other/client/shop", Ours), ServingCluster.Name, "test"));
 
         var failure = await Assert.ThrowsAsync<ConnectFailedException>(() => RawClient.ShakeHands(cluster.Addresses[new(1)], tls));
 
@@ -60,7 +60,7 @@ public sealed class ClientTlsTests
     public async Task Client_refuses_a_node_of_another_authority()
     {
         await using var cluster = StartCluster();
-        var tls = Issue("client.test.rxraft", Ours) with { CertificateAuthorities = [Theirs] };
+        var tls = Issue("client-shop.test.rxraft", Ours) with { CertificateAuthorities = [Theirs] };
 
         Assert.Contains(
             "is not accepted", await RaftClientTests.GetFirstProblem(cluster,
@@ -83,7 +83,7 @@ public sealed class ClientTlsTests
         }.StartAll();
         var delay = TimeSpan.FromMilliseconds(75);
         using var relay = new Relay(cluster.Addresses[new(1)]) { Delay = delay, ReturnDelay = delay };
-        var (tls, connected) = (Issue("rxraft://test/client", Ours), 0);
+        var (tls, connected) = (Issue("rxraft://test/client/shop", Ours), 0);
 
         for (var i = 0; i < 20; i++)
             cluster.Connect(options => options with
@@ -128,7 +128,7 @@ public sealed class ClientTlsTests
 
         void Save(CertificateUsage usage)
         {
-            var issued = Issue("rxraft://test/client", Ours, usage).LoadedCertificate;
+            var issued = Issue("rxraft://test/client/shop", Ours, usage).LoadedCertificate;
             File.WriteAllText(certificate, issued.ExportCertificatePem());
             File.WriteAllText(key, issued.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem());
         }
@@ -138,7 +138,7 @@ public sealed class ClientTlsTests
     public async Task Client_of_a_host_uses_the_configured_files()
     {
         await using var cluster = StartCluster();
-        var (file, issued) = (Path.GetTempFileName(), Issue("rxraft://test/client", Ours).LoadedCertificate);
+        var (file, issued) = (Path.GetTempFileName(), Issue("rxraft://test/client/shop", Ours).LoadedCertificate);
         var authority = Path.GetTempFileName();
         await File.WriteAllLinesAsync(file, [issued.ExportCertificatePem(), issued.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem()]);
         await File.WriteAllTextAsync(authority, Ours.ExportCertificatePem());
@@ -156,7 +156,7 @@ public sealed class ClientTlsTests
 
     [Fact]
     public void Certificate_for_clients_names_no_node() =>
-        Assert.NotEmpty(Issue("rxraft://test/client", Ours).FindProblems(ServingCluster.Name, new(1)));
+        Assert.NotEmpty(Issue("rxraft://test/client/shop", Ours).FindProblems(ServingCluster.Name, new(1)));
 
     private static ServingCluster StartCluster() =>
         new ServingCluster(1) { ConfigureTransport = options => options with { Tls = Issue("rxraft://test/1", Ours) } }.StartAll();

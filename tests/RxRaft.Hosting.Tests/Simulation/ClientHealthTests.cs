@@ -26,6 +26,15 @@ public sealed class ClientHealthTests : IDisposable
     public void Dispose() => test.Dispose();
 
     [Fact]
+    public void Client_stays_in_its_load_balancer_while_the_cluster_is_down()
+    {
+        foreach (var node in Cluster.Nodes) Cluster.Kill(node);
+        test.Advance(5);
+
+        AssertDegraded("no leader is known");
+    }
+
+    [Fact]
     public void Client_is_degraded_while_commands_are_rejected()
     {
         SetSpace(DiskSpace.Low);

@@ -18,7 +18,7 @@ public sealed class ReplacedClusterTests : IDisposable
         client = Cluster.AddClient("w1", services =>
         {
             ClientCluster.AddCounter(services);
-            services.AddHealthChecks().AddRaftReadiness().AddRaftLiveness();
+            services.AddHealthChecks().AddRaftReadiness(HealthStatus.Unhealthy).AddRaftLiveness();
         });
         Cluster.Await(test.Propose(client, 5));
         test.Advance(1);

@@ -63,6 +63,9 @@ internal sealed class Shop
 
     public bool IsIdle { get; private set; }
 
+    /// <summary>False if a schedule keeps writing to the log.</summary>
+    public bool BecomesIdle { get; set; } = true;
+
     public int DataLossCount { get; private set; }
 
     public static void Configure(Swarm swarm) => new Shop(swarm).AddFeatures();
@@ -187,7 +190,7 @@ internal sealed class Shop
         Swarm.With([.. troubles.Select(Themes.Choose(this))]);
         Swarm.WithNodes(NodeCount, RegisterProcess);
         if (hasParts) Swarm.WithClients(Choose(1, 2, 2, 3), RegisterProcess);
-        Swarm.WithIdleEnd(() => IsIdle = true);
+        if (BecomesIdle) Swarm.WithIdleEnd(() => IsIdle = true);
 
         void RegisterProcess(SwarmProcess process, IServiceCollection services)
         {
@@ -204,6 +207,7 @@ internal sealed class Shop
         if (!hasMain || Release is Release.NewLevelOfPart or Release.MainBesideParts) Visits.AddTo(this);
         if (Release == Release.NewPart) Visits.AddUnusedPart(this);
         if (Random.NextBool(0.6)) Indexers.AddTo(this);
+        else if (Random.NextBool(0.4)) Bookkeeping.AddTo(this);
         else if (Random.NextBool(0.7)) Reporter.AddTo(this);
         if (Random.NextBool(0.5)) Invoicers.AddTo(this);
         if (Random.NextBool(0.4)) Prices.AddTo(this);

@@ -72,13 +72,14 @@ internal sealed class Store(Shop shop)
         if (work.Stop.IsCancellationRequested) return;
 
         using var ownership = Begin(work);
-        while (true)
+        for (var writes = 0; writes < work.Writes;)
         {
             var hangs = Has(Sickness.Hangs, work.Job.Process, work.Resource);
             work.IsStuck = hangs || Has(Sickness.IgnoresToken, work.Job.Process, work.Resource);
             if (work.Stop.IsCancellationRequested && !work.IsStuck) break;
 
             if (!hangs) Write(work);
+            if (!hangs) writes++;
             await work.Job.WaitAsync(1, work.IsStuck ? CancellationToken.None : work.Stop);
             work.HasOverrun |= work.IsStuck && work.Stop.IsCancellationRequested;
         }
@@ -133,7 +134,7 @@ internal sealed class Store(Shop shop)
     })
     {
         CanLast = true,
-        Alarms = [AlarmKind.LeaderWorkStuck, AlarmKind.PartitionsUnserved],
+        Alarms = [AlarmKind.LeaderWorkStuck, AlarmKind.PartitionsUnserved, AlarmKind.JobOverdue],
     };
 
     /// <summary>Work that ignores its token may overlap with the next, but only after that token was cancelled.</summary>
@@ -161,6 +162,9 @@ internal sealed class Work(Job job, string resource, long token, CancellationTok
 
     /// <summary>Whether RxRaft has started it. Of work under a lock, it knows nothing.</summary>
     public bool IsSupervised { get; init; }
+
+    /// <summary>It returns by itself after so many writes.</summary>
+    public int Writes { get; init; } = int.MaxValue;
 
     /// <summary>Whether it ignores its token at the moment.</summary>
     public bool IsStuck { get; set; }

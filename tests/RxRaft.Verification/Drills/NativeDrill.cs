@@ -21,7 +21,7 @@ internal sealed class NativeDrill(DrillSite site, string program)
 
     protected override async Task RehearseAsync()
     {
-        await RunToolAsync("certs --cluster ledger --nodes 1,2,3 --client --out tls", Done, "Created an authority");
+        await RunToolAsync("certs --cluster ledger --nodes 1,2,3 --clients shop --out tls", Done, "Created an authority");
         foreach (var node in Nodes.Take(2)) node.NativeProgram = program;
         await StartUnderLoadAsync();
         Expect(await Native.SendAsync("/live"), 200, "^native$");
@@ -66,6 +66,7 @@ internal sealed class NativeDrill(DrillSite site, string program)
         await ExpectLogAsync("Reported ", Native);
         await WaitForStatusAsync(Done, "can take 1 more failure", [Native]);
         await RunToolAsync("parts", Done, "indexers", [Native]);
+        await WaitUntilAsync("it runs a job", () => Task.FromResult(Native.Log.Contains("Closing the books")));
         await RunToolAsync("state", Done, "Mixture", [Native]);
         await RunToolAsync("settings set Limits:MaxItems=many", WrongArguments, "Limits:MaxItems", [Native]);
         Expect(await Native.SendAsync("/raft/can-stop?node=x"), 400, "must be a number");
@@ -96,7 +97,7 @@ internal sealed class NativeDrill(DrillSite site, string program)
         var client = Site.AddNodes(1, "client")[0];
         client.NativeProgram = program;
         string[] settings =
-            ["Cluster=ledger", .. GetTlsSettings("client"), .. Nodes.Select(node => $"Addresses:{node.Id - 1}={node.RaftEndPoint}")];
+            ["Cluster=ledger", .. GetTlsSettings("client-shop"), .. Nodes.Select(node => $"Addresses:{node.Id - 1}={node.RaftEndPoint}")];
         client.Run(settings.Select(setting => $"Raft:{setting}"));
         await WaitUntilHealthyAsync(client);
         Expect(await client.SendAsync("/bookings?key=report", """{"$type":"report"}"""), 200, @"^\d+$");

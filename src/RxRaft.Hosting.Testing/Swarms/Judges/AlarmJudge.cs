@@ -63,7 +63,8 @@ internal sealed class AlarmJudge(Site site)
         AlarmKind.WritesStalled => site.Incidents.Exists(incident => incident.IsActive || incident.OverAt > site.Cluster.Now),
         AlarmKind.StateMachineStalled => node.Has(Troubles.StalledApply) || site.Has(Troubles.Burst),
         AlarmKind.WallClockDisagrees => !node.IsHealthy || 2 * site.Members.Count(member => member.IsHealthy) <= site.Members.Count,
-        AlarmKind.OutboxStuck or AlarmKind.OutboxPaused or AlarmKind.PartitionsUnserved => state.Role is Role.Leader,
+        AlarmKind.OutboxStuck or AlarmKind.OutboxPaused or AlarmKind.PartitionsUnserved or AlarmKind.JobOverdue =>
+            state.Role is Role.Leader,
         AlarmKind.TimerStuck => state.Role is Role.Leader || node.Has(Troubles.StalledApply),
         AlarmKind.StateDiverged => site.Incidents.Exists(incident => incident.Trouble.Alarms.Contains(kind)),
         _ => true,

@@ -153,6 +153,21 @@ internal static partial class LogMessages
     [LoggerMessage(84, LogLevel.Warning, "This process ignores the settings of the cluster, because {Switch} is true")]
     public static partial void SettingsIgnored(this ILogger logger, string @switch);
 
+    [LoggerMessage(85, LogLevel.Information, "{Author} has changed these settings, in revision {Revision}: {Keys}")]
+    public static partial void SettingsChanged(this ILogger logger, string author, long revision, string keys);
+
+    [LoggerMessage(86, LogLevel.Warning, "A request from {Address} was refused: {Reason}")]
+    public static partial void ClientRefused(this ILogger logger, IPEndPoint address, string reason);
+
+    [LoggerMessage(90, LogLevel.Information, "The job '{Job}' starts attempt {Attempt} of {Occurrence:O}, with the token {Token}")]
+    public static partial void JobStarted(this ILogger logger, string job, int attempt, DateTimeOffset occurrence, long token);
+
+    [LoggerMessage(91, LogLevel.Information, "The job '{Job}' has completed {Occurrence:O}")]
+    public static partial void JobCompleted(this ILogger logger, string job, DateTimeOffset occurrence);
+
+    [LoggerMessage(92, LogLevel.Warning, "The job '{Job}' has missed the occurrences from {First:O} on, and runs only {Occurrence:O}")]
+    public static partial void OccurrencesMissed(this ILogger logger, string job, DateTimeOffset first, DateTimeOffset occurrence);
+
     [LoggerMessage(34, LogLevel.Warning, "{Node} keeps trying to delete a file: {Error}")]
     public static partial void ObsoleteFileKept(this ILogger logger, NodeId node, string error);
 

@@ -118,6 +118,8 @@ internal sealed class SimulatedTls(NodeId owner) : ITls
 
         public string? FindClientProblem() => remote.Value == Nameless ? "The certificate names no client" : null;
 
+        public CertificateOwner? FindOwner() => null;
+
         public int Read(Span<byte> buffer) => socket.Read(buffer);
 
         public int Write(ReadOnlySpan<byte> bytes) => socket.Write(bytes);

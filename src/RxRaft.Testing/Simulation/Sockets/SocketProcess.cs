@@ -60,6 +60,8 @@ internal sealed class SocketProcess(SimulatedSockets world, IPAddress host, ISch
 
     public Randomness CreateRandomness() => new(world.DrawBits());
 
+    public byte[] CreateSecret() => [.. BitConverter.GetBytes(world.DrawBits()), .. BitConverter.GetBytes(world.DrawBits())];
+
     public string? FindShortage(Headroom reserve) => Shortage;
 
     /// <remarks>A defect is not reported to the owner, but fails the test.</remarks>

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Reactive.Concurrency;
+using System.Security.Cryptography;
 using System.Threading;
 using System.Threading.Tasks;
 
@@ -38,6 +39,8 @@ internal sealed record SocketNetwork : INetwork
     public void RunContinuation(IThreadPoolWorkItem continuation) => ThreadPool.UnsafeQueueUserWorkItem(continuation, preferLocal: false);
 
     public Randomness CreateRandomness() => new((ulong)Random.Shared.NextInt64());
+
+    public byte[] CreateSecret() => RandomNumberGenerator.GetBytes(16);
 
     public string? FindShortage(Headroom reserve) => ProcessHeadroom.FindShortage(reserve);
 

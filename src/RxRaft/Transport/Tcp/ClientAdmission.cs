@@ -1,6 +1,7 @@
 using System.Collections.Generic;
 using System.Collections.Immutable;
 using System.Linq;
+using System.Net;
 using System.Reactive.Concurrency;
 
 namespace RxRaft.Transport;
@@ -21,7 +22,7 @@ internal sealed class ClientAdmission(TransportContext context)
     private ImmutableList<Client> connected = [];
 
     /// <summary>Begins to serve a connection, on the loop of that connection. Null while the node serves no clients.</summary>
-    public Action<Connection, ClientVersion>? Handler { get; set; }
+    public Action<Connection, ClientVersion, ClientAccess>? Handler { get; set; }
 
     /// <summary>Until then, a missing <see cref="Handler"/> is no mistake.</summary>
     /// <remarks>The transport listens before its node exists, and only a node can serve clients.</remarks>
@@ -32,6 +33,9 @@ internal sealed class ClientAdmission(TransportContext context)
 
     /// <summary>Returns how a part now rejects a client's requests because of the client's version; null if it serves them.</summary>
     public Func<string, ClientVersion, RequestOutcome.Rejected?> FindRejection { get; set; } = (_, _) => null;
+
+    /// <summary>Gets the address of a client and the reason when a request is refused, on any thread. It must not block.</summary>
+    public Action<IPEndPoint, string> OnRefused { get; set; } = (_, _) => { };
 
     /// <summary>The number of clients that are connected.</summary>
     public int Count => connected.Count;
@@ -67,8 +71,10 @@ internal sealed class ClientAdmission(TransportContext context)
     }
 
     /// <summary>Welcomes a client, and lets the handler serve it. Throws if there is no free thread.</summary>
-    public void Admit(Connection connection, ClientVersion version)
+    public void Admit(Connection connection, Proto.Hello hello)
     {
+        var version = ClientVersion.FromProto(hello.ClientVersion ?? new());
+        var access = CreateAccess(connection.Socket, hello);
         var (client, serve) = (new Client(connection, version), Handler!);
         connection.Loop = SelectLoop();
         connected = connected.Add(client);
@@ -82,7 +88,7 @@ internal sealed class ClientAdmission(TransportContext context)
         connection.Loop.Schedule(() =>
         {
             connection.CloseWhenUntrusted();
-            connection.RunOrClose(() => serve(connection, version));
+            connection.RunOrClose(() => serve(connection, version, access));
 
             // After the handler has seen the end, because the loop may end with this client.
             connection.WhenClosed(reason => context.Loop.Schedule(() => Remove(client, reason)));
@@ -94,6 +100,13 @@ internal sealed class ClientAdmission(TransportContext context)
     {
         foreach (var client in connected) client.Connection.Close(reason);
         foreach (var client in connected) Remove(client, reason);
+    }
+
+    private ClientAccess CreateAccess(ISocket socket, Proto.Hello hello)
+    {
+        var (owner, address) = (socket.Certificate?.FindOwner(), socket.RemoteEndPoint);
+        var rights = Options.Clients.Count == 0 ? null : ClientRights.Find(Options.Clients, owner);
+        return new(owner?.Name, rights, new(hello.ClientSecret.Memory), reason => OnRefused(address, reason));
     }
 
     /// <summary>Selects the loop with the fewest clients, or starts a new one, up to the limit.</summary>

@@ -73,7 +73,7 @@ internal sealed class InboundHandshake(
     private void AnswerClient(Connection connection, Proto.Hello hello)
     {
         if (clients.Evaluate(hello, connection.Socket.Certificate) is HandshakeResult.Rejected rejected) connection.Reject(rejected);
-        else HandOver(connection, () => clients.Admit(connection, ClientVersion.FromProto(hello.ClientVersion ?? new())));
+        else HandOver(connection, () => clients.Admit(connection, hello));
     }
 
     private void AnswerNode(Connection connection, Proto.Hello hello)

@@ -221,6 +221,9 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
         return new(loop.Completion);
     }
 
+    /// <summary>Returns the certificates that are in use now; null without TLS.</summary>
+    internal TlsCredentials? GetCredentials() => (tls as TlsDriver)?.Credentials;
+
     private ITls? StartTls() => options.Network.StartTls(new(options.Tls, options.Cluster, $"{NodeId}")
     {
         FindProblems = next => next.FindProblems(options.Cluster, NodeId),

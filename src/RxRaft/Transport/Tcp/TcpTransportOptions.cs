@@ -1,5 +1,6 @@
 using System.Collections.Generic;
 using System.Collections.Immutable;
+using System.Linq;
 using System.Net;
 
 namespace RxRaft.Transport;
@@ -52,6 +53,13 @@ public sealed record TcpTransportOptions : TcpConnectionOptions
     /// node can then act as a node of the cluster and read its data. Default: false.
     /// </summary>
     public bool AllowPlaintext { get; init; }
+
+    /// <summary>
+    /// The rights of remote clients, by the names in their certificates; the same at every node. Each has the lists <c>Read</c> and
+    /// <c>Write</c>, with names of parts or <c>main</c>, and <c>IsOperator</c>. Once one client is listed, all others may do nothing.
+    /// By default every client may read and change all parts, and none is an operator. It needs TLS.
+    /// </summary>
+    public IReadOnlyDictionary<string, ClientRights> Clients { get; init; } = ImmutableDictionary<string, ClientRights>.Empty;
 
     /// <summary>Returns the identity for handshakes, on any thread. The transport calls it once, then uses its own function.</summary>
     internal Func<ClusterIdentity> GetClusterIdentity { get; init; } = () => ClusterIdentity.None;
@@ -112,6 +120,9 @@ public sealed record TcpTransportOptions : TcpConnectionOptions
         if (Tls is null && !AllowPlaintext && !IsLoopback(Listen)) yield return DescribePlaintextProblem(nameof(Listen), Listen);
         foreach (var (peer, address) in Peers)
             if (peer != NodeId && FindPeerProblem(peer, address).Case is string problem) yield return problem;
+        if (Clients.Count > 0 && Tls is null) yield return $"{nameof(Clients)} needs {nameof(Tls)}, because certificates name the clients";
+        foreach (var name in Clients.Keys.Where(name => !CertificateOwner.IsValidName(name)))
+            yield return $"{nameof(Clients)} has the name '{name}': {CertificateOwner.NameRule}";
         foreach (var problem in Tls?.FindProblems(Cluster, NodeId) ?? []) yield return problem;
     }
 

@@ -1,8 +1,8 @@
+using System.Collections.Generic;
 using System.Formats.Asn1;
 using System.Linq;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using System.Text.RegularExpressions;
 
 namespace RxRaft.Transport;
 
@@ -18,14 +18,15 @@ internal static class NodeCertificate
     /// <summary>Returns the DNS name that identifies a node.</summary>
     public static string GetDnsName(ClusterName cluster, NodeId node) => TextFormat.Invariant($"node-{node.Value}.{cluster}.rxraft");
 
-    /// <summary>Returns the URI that identifies the remote clients of a cluster.</summary>
-    public static string GetClientUriName(ClusterName cluster) => $"rxraft://{cluster}/client";
+    /// <summary>Returns the URI that identifies a remote client.</summary>
+    public static string GetClientUriName(ClusterName cluster, string client) => $"rxraft://{cluster}/client/{client}";
 
-    /// <summary>Creates the extension with one URI. <see cref="Uri"/> would reject or rewrite some names of clusters.</summary>
-    public static X509SubjectAlternativeNameExtension CreateAlternativeName(string uri)
+    /// <summary>Creates the extension with URIs. <see cref="Uri"/> would reject or rewrite some names of clusters.</summary>
+    public static X509SubjectAlternativeNameExtension CreateAlternativeNames(params IEnumerable<string> uris)
     {
         var writer = new AsnWriter(AsnEncodingRules.DER);
-        using (writer.PushSequence()) writer.WriteCharacterString(UniversalTagNumber.IA5String, uri, UriTag);
+        using (writer.PushSequence())
+            foreach (var uri in uris) writer.WriteCharacterString(UniversalTagNumber.IA5String, uri, UriTag);
         return new(writer.Encode());
     }
 
@@ -44,15 +45,19 @@ internal static class NodeCertificate
         : $"The certificate names {DescribeNames(certificate)}; expected {node} of cluster {cluster}. "
             + $"It is {DescribeCertificate(certificate)}";
 
-    /// <summary>Says why a remote client cannot use a certificate; null if it names the clients or any node of the cluster.</summary>
-    public static string? FindClientProblem(X509Certificate2 certificate, ClusterName cluster)
-    {
-        var name = Regex.Escape(cluster.Name);
-        var pattern = $@"^(rxraft://{name}/(client|[0-9]+)|(client|node-[0-9]+)\.{name}\.rxraft)\z";
-        return ReadAlternativeNames(certificate).Exists(given => Regex.IsMatch(given, pattern, RegexOptions.IgnoreCase)) ? null
-            : $"The certificate names {DescribeNames(certificate)}; a client needs {GetClientUriName(cluster)}, "
-              + $"client.{cluster}.rxraft or the name of a node. It is {DescribeCertificate(certificate)}";
-    }
+    /// <summary>Returns the first node or client of a cluster that a certificate names; null if there is none.</summary>
+    public static CertificateOwner? FindOwner(X509Certificate2 certificate, ClusterName cluster) =>
+        ReadOwners(certificate).FirstOrDefault(owner => owner.Cluster.Equals(cluster.Name, StringComparison.OrdinalIgnoreCase));
+
+    /// <summary>Returns the nodes and clients that a certificate names, of any cluster.</summary>
+    public static IEnumerable<CertificateOwner> ReadOwners(X509Certificate2 certificate) =>
+        ReadAlternativeNames(certificate).AsEnumerable().Select(CertificateOwner.Parse).OfType<CertificateOwner>();
+
+    /// <summary>Says why a remote client cannot use a certificate; null if it names a client or a node of the cluster.</summary>
+    public static string? FindClientProblem(X509Certificate2 certificate, ClusterName cluster) =>
+        FindOwner(certificate, cluster) is not null ? null
+        : $"The certificate names {DescribeNames(certificate)}; a client needs {GetClientUriName(cluster, "NAME")}, "
+            + $"client-NAME.{cluster}.rxraft or the name of a node. It is {DescribeCertificate(certificate)}";
 
     /// <summary>Lists the URIs and DNS names of a certificate, for error messages.</summary>
     public static string DescribeNames(X509Certificate2 certificate) =>

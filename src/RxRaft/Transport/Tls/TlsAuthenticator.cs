@@ -25,7 +25,7 @@ internal sealed class TlsAuthenticator(TlsOptions options, ClusterName cluster, 
             : $"it may not trust this node's certificate {OwnCertificate}, or may expect another node";
 
     private string HandshakeFailed =>
-        "The TLS handshake failed; the peer may run without TLS, or share no TLS version or cipher suite with this side "
+        "The TLS handshake failed; the peer may run without TLS, be stopping, or share no TLS version or cipher suite with this side "
         + $"({nameof(TlsOptions.MinimumVersion)} is {credentials.Options.MinimumVersion} here)";
 
     private string OwnCertificate => NodeCertificate.DescribeCertificate(credentials.Options.LoadedCertificate);

@@ -25,6 +25,8 @@ internal sealed class TlsDriver : ITls
 
     public string LikelyDisconnectReason => authenticator.LikelyDisconnectReason;
 
+    public TlsCredentials Credentials => authenticator.Credentials;
+
     public DateTimeOffset Expiry => authenticator.Credentials.OwnChain.FirstToExpire.NotAfter.ToUniversalTime();
 
     public void Connect(ISocket socket, NodeId? node, IEventLoop loop, Action<ISocket> onSecured, Action<Exception> onFailed) =>

@@ -96,6 +96,8 @@ internal sealed class TlsSocket(ISocket socket, RecordStream records, TlsStream 
 
     public string? FindClientProblem() => NodeCertificate.FindClientProblem(stream.PeerChain!.Certificates[0], cluster);
 
+    public CertificateOwner? FindOwner() => NodeCertificate.FindOwner(stream.PeerChain!.Certificates[0], cluster);
+
     /// <summary>Checks the other side again. Call it from one thread.</summary>
     public void CheckTrust(TlsCredentials current, DateTimeOffset now) => trust.OnNext(
         stream.CheckPeerAgain(current, now).Case is string problem ? new Trust.Lost(problem)

@@ -120,7 +120,7 @@ public sealed class ConnectionListenerTests
     {
         var node = network.Start(GetOptions(S1) with { MaxConcurrentHandshakes = 4, MaxClients = maxClients });
         node.Transport.AddPeer(S2, Nowhere);
-        node.Transport.Clients.Handler = (_, _) => { };
+        node.Transport.Clients.Handler = (_, _, _) => { };
         return node;
     }
 

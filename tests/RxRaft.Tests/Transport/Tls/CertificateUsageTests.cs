@@ -30,7 +30,7 @@ public sealed class CertificateUsageTests
 
         using var key = ECDsa.Create(ECCurve.CreateFromFriendlyName("secp256k1"));      // TLS 1.3 has no signatures with this curve
         var request = new CertificateRequest("CN=S1", key, HashAlgorithmName.SHA256);
-        request.CertificateExtensions.Add(NodeCertificate.CreateAlternativeName(NodeCertificate.GetUriName(TestClusterId, S1)));
+        request.CertificateExtensions.Add(NodeCertificate.CreateAlternativeNames(NodeCertificate.GetUriName(TestClusterId, S1)));
         using var issued = request.Create(TrustedAuthority, DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(5), [1]);
 
         Assert.Contains(

@@ -57,7 +57,7 @@ public sealed class CertificateTests
     {
         world.UsesTls = true;
         var (a, impostor) = (new Peer(world, 1, [2]), new Peer(world, 2, [1], owner: world.Pick(0, 3)));
-        impostor.Transport.Clients.Handler = (_, _) => { };
+        impostor.Transport.Clients.Handler = (_, _, _) => { };
         var client = new CounterClient(world, 20, [2]);
         world.Run(300);
         world.Check(a.Opened + impostor.Opened == 0 && a.CountRejected(Cause.WrongCertificate) > 0, "A certificate must name its node");

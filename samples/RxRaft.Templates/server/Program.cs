@@ -1,0 +1,24 @@
+using OpenTelemetry.Metrics;
+#if StateMachine
+using Service._1;
+#endif
+
+var builder = WebApplication.CreateSlimBuilder(args);
+var section = builder.Configuration.GetSection("Raft");
+#if StateMachine
+var raft = builder.Services.AddRaft(section, new CounterStateMachine()).ServeClients(CounterStateMachine.Count);
+#else
+var raft = builder.Services.AddRaft(section);
+#endif
+raft.AddLocks().AddWorkers().AddOperatorServer();
+
+// The server keeps the settings of your services. It follows none of theirs, so none can change its own log or its metrics.
+raft.AddSettings(sections: ["Server"], startTimeout: TimeSpan.FromSeconds(10));
+
+// The port of the metrics is open to all, so its callers must not be able to exhaust the voter.
+builder.WebHost.ConfigureKestrel(kestrel => kestrel.Limits.MaxConcurrentConnections = 32);
+builder.Services.AddOpenTelemetry().WithMetrics(metrics => metrics.AddMeter("RxRaft").AddPrometheusExporter());
+
+var app = builder.Build();
+app.MapPrometheusScrapingEndpoint();
+app.Run();

@@ -1,0 +1,97 @@
+using System.Net;
+using System.Net.Security;
+using System.Security.Authentication;
+using System.Security.Claims;
+using System.Security.Cryptography.X509Certificates;
+using System.Threading.Tasks;
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
+using RxRaft.Transport;
+
+namespace RxRaft.AspNetCore;
+
+/// <summary>Admits operators by their certificates, with the authorities and the rules for TLS that the node has at the moment.</summary>
+/// <remarks>The handshake accepts everybody: probes have no certificate, and a refusal in HTTP can say what is wrong.</remarks>
+internal sealed class OperatorAuthentication(RaftOptions options, RaftHost host, AuditLog audit, bool isDevelopment) : IEndpointFilter
+{
+    private TlsCredentials Credentials => (host.Running?.Resources.Transport as TcpTransport)?.GetCredentials()
+        ?? throw new AuthenticationException("The node has not started");
+
+    public ValueTask<SslServerAuthenticationOptions> CreateHandshakeAsync(TlsHandshakeCallbackContext context)
+    {
+        var credentials = Credentials;
+        return new(new SslServerAuthenticationOptions
+        {
+            ServerCertificateContext  = credentials.Context,
+            ClientCertificateRequired = true,
+            EnabledSslProtocols       = TlsPolicy.GetOfferedVersions(credentials.Options.MinimumVersion),
+            CertificateChainPolicy    = credentials.CreateChainPolicy(host.Time.GetUtcNow()),
+            ApplicationProtocols      = [SslApplicationProtocol.Http11],
+            AllowTlsResume            = false,
+            AllowRenegotiation        = false,
+            RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
+                certificate is null || TryRecord(certificate, chain, isTrusted: errors == SslPolicyErrors.None),
+        });
+
+        // The certificate of a connection must never change.
+        bool TryRecord(X509Certificate certificate, X509Chain? chain, bool isTrusted)
+        {
+            if (context.Connection.Features.Get<VerifiedChain>() is { } known)
+                return known.Certificates[0].RawDataMemory.Span.SequenceEqual(certificate.GetRawCertData());
+
+            context.Connection.Features.Set(VerifiedChain.Create(certificate, chain, isTrusted, CertificateUsage.Client));
+            return true;
+        }
+    }
+
+    public ValueTask<object?> InvokeAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next)
+    {
+        var http = context.HttpContext;
+        var problem = options.Tls is null ? SignInLocally(http) : SignInByCertificate(http);
+        return problem is null ? next(context) : new(Problems.Create(StatusCodes.Status403Forbidden, problem));
+    }
+
+    private static void SignIn(HttpContext http, string name) =>
+        http.User = new(new ClaimsIdentity([new(ClaimTypes.Name, name)], "RxRaft"));
+
+    /// <returns>Why the caller is refused; null if it is not.</returns>
+    /// <remarks>The host counts too, because a foreign page in a local browser can point its own name to this machine.</remarks>
+    private string? SignInLocally(HttpContext http)
+    {
+        var isLocal = http.Connection.RemoteIpAddress is { } caller && IPAddress.IsLoopback(caller)
+            && http.Request.Host.Host is "localhost" or "127.0.0.1" or "[::1]";
+        if (!isDevelopment || !isLocal) return "Operators need certificates: give the nodes Tls, and set Clients:NAME:IsOperator";
+
+        SignIn(http, "a developer");
+        return null;
+    }
+
+    /// <inheritdoc cref="SignInLocally" path="/returns"/>
+    private string? SignInByCertificate(HttpContext http)
+    {
+        if (http.Features.Get<VerifiedChain>() is not { } chain) return "Show the certificate of an operator, with --cert and --key";
+        if (FindTrustProblem(http, chain) is { } untrusted) return untrusted;
+
+        var (certificate, cluster) = (chain.Certificates[0], new ClusterName(options.Cluster));
+        if (NodeCertificate.FindOwner(certificate, cluster) is not { } owner)
+            return NodeCertificate.FindClientProblem(certificate, cluster) ?? "The certificate names no client";
+        if (!ClientRights.Find(options.Clients, owner).IsOperator)
+        {
+            audit.LogStranger(owner.Name, http.Connection.RemoteIpAddress);
+            return $"The client '{owner.Name}' is no operator: set Clients:{owner.Name}:IsOperator at every node";
+        }
+
+        SignIn(http, owner.Name);
+        return null;
+    }
+
+    /// <remarks>The chain is checked again, because a connection can outlast a certificate or its authority.</remarks>
+    private string? FindTrustProblem(HttpContext http, VerifiedChain chain)
+    {
+        var (credentials, handshake) = (Credentials, http.Features.Get<ITlsHandshakeFeature>()!);
+        return chain.Problem.Case as string
+            ?? credentials.Verify(chain.Certificates[0], chain.Certificates, host.Time.GetUtcNow()).Problem.Case as string
+            ?? TlsPolicy.FindProblem(handshake.Protocol, handshake.NegotiatedCipherSuite ?? default, credentials.Options.MinimumVersion);
+    }
+}

@@ -1,0 +1,17 @@
+using System.Threading;
+using System.Threading.Tasks;
+
+namespace RxRaft.Hosting;
+
+/// <summary>A service that runs in one process at a time. Add it with <see cref="RaftClusterBuilder.AddSingletonService{T}"/>.</summary>
+public interface ISingletonService
+{
+    /// <summary>Works until it is cancelled. Each run has a new instance in its own scope, and starts on a thread of RxRaft.</summary>
+    /// <param name="fencingToken">Above those of all earlier owners, also after a restore. Let your store reject lower ones.</param>
+    /// <param name="cancellationToken">Cancelled when the service has to move, when the host stops, and when the lease is lost.</param>
+    /// <returns>
+    /// If it completes, the service runs again only at its next owner. If it fails, it starts again after 1 to 10 s, and in another
+    /// process if it keeps failing. The host continues.
+    /// </returns>
+    Task ExecuteAsync(long fencingToken, CancellationToken cancellationToken);
+}

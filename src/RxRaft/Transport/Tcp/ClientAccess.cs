@@ -1,0 +1,39 @@
+using System.Threading;
+
+namespace RxRaft.Transport;
+
+/// <summary>Who is at the other end of a client's connection, and what it may do. Thread-safe.</summary>
+/// <param name="name">From its certificate; null without TLS.</param>
+/// <param name="rights">Null if the node restricts no client.</param>
+/// <param name="report">Gets the reasons of the first refusals.</param>
+internal sealed class ClientAccess(string? name, ClientRights? rights, ClientIds ids, Action<string> report)
+{
+    /// <summary>Workers and observers try again for ever, and must not fill the log.</summary>
+    private const int MaxReports = 10;
+
+    private long refusals;
+
+    public string? Name => name;
+
+    /// <summary>Whether the client has created an id of a holder or a member.</summary>
+    public Func<Guid, bool> Owns { get; } = ids.Contains;
+
+    /// <returns>Null if the client has the right.</returns>
+    public RequestOutcome.Rejected? Check(string part, bool isWrite)
+    {
+        if (rights?.Allows(part, isWrite) != false) return null;
+
+        var (verb, list) = isWrite ? ("change", nameof(rights.Write)) : ("read", nameof(rights.Read));
+        return Refuse($"may not {verb} '{ClientRights.GetName(part)}': add that to Clients:{name}:{list} at every node");
+    }
+
+    public RequestOutcome.Rejected RefuseForeignLease() =>
+        Refuse("may act only on its own leases: an operator can end another one with rxraft revoke");
+
+    private RequestOutcome.Rejected Refuse(string problem)
+    {
+        var reason = name is null ? $"a client {problem}" : $"the client '{name}' {problem}";
+        if (Interlocked.Increment(ref refusals) <= MaxReports) report(reason);
+        return new(RejectionCause.NotAllowed, reason);
+    }
+}

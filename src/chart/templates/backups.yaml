@@ -1,0 +1,52 @@
+{{- if and .Values.backup.enabled (not .Values.backup.existingClaim) }}
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: {{ include "rxraft.backupClaim" . }}
+  labels: {{- include "rxraft.labels" $ | nindent 4 }}
+  annotations: { helm.sh/resource-policy: keep }
+spec: {{- include "rxraft.claimSpec" .Values.backup | nindent 2 }}
+---
+{{- end }}
+{{- if .Values.restore.file }}
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: {{ include "rxraft.restoreJob" . }}
+  labels: {{- include "rxraft.labels" $ | nindent 4 }}
+spec:
+  backoffLimit: 7                     # the tool refuses until the old voters have stopped
+  podFailurePolicy:
+    rules:
+      - { action: FailJob, onExitCodes: { operator: In, values: [2, 5] } }      # no such file, or a damaged one
+  template: {{- include "rxraft.restorePod" . | nindent 4 }}
+{{- else if .Values.backup.enabled }}
+{{- $args := list "backup" "/backups" "--keep" (toString (int .Values.backup.keep)) }}
+{{- $pod := include "rxraft.toolPod" (dict "root" . "args" $args "claims" (dict "backups" (include "rxraft.backupClaim" .))) }}
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: {{ .Release.Name }}-backup
+  labels: {{- include "rxraft.labels" $ | nindent 4 }}
+spec:
+  schedule: {{ .Values.backup.schedule | quote }}
+  timeZone: {{ .Values.backup.timeZone | quote }}
+  concurrencyPolicy: Forbid
+  jobTemplate:
+    spec:
+      activeDeadlineSeconds: 3600     # a pod that cannot start must not hold up all later backups
+      template: {{- $pod | nindent 8 }}
+---
+# Shows now that backups work. It also binds their claim, for which `helm --wait` would otherwise wait until the night.
+# It deletes no backup: after a loss of all volumes, it saves an empty cluster.
+{{- $args := list "backup" "/backups" "--keep" "1000000" }}
+{{- $first := include "rxraft.toolPod" (dict "root" . "args" $args "claims" (dict "backups" (include "rxraft.backupClaim" .))) }}
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: {{ .Release.Name }}-first-backup-{{ $first | sha256sum | trunc 6 }}
+  labels: {{- include "rxraft.labels" $ | nindent 4 }}
+spec:
+  backoffLimit: 8                     # it fails until there is a leader
+  template: {{- $first | nindent 4 }}
+{{- end }}

@@ -1,0 +1,81 @@
+# The name of the release is that of the cluster. Below, it is "raft". The manual explains the procedures, on its page "Kubernetes".
+
+# 3, 5 or 7. Before you lower it, remove the highest nodes with `rxraft remove`.
+voters: 3
+
+# A server from `dotnet new rxraft-server`, or any program that calls AddRaft with the section Raft, and AddOperatorServer.
+image:
+  repository: rxraft-server
+  tag: ""                 # by default the version of the chart
+toolImage:
+  repository: rxraft
+  tag: ""
+imagePullSecrets: []
+
+# Who may do what. A client that is not listed may do nothing. The parts are workers (also for jobs), locks, settings and main.
+#   shop: { write: [workers, locks], read: [settings] }
+#   ada: { operator: true }
+clients: {}
+
+# The secrets raft-nodes, raft-client-chart and raft-client-NAME each have tls.crt, tls.key and ca.crt. Either you create them, or:
+certManager:
+  enabled: false
+  issuerRef: {}           # by default the chart creates an authority. Everybody who may use that issuer can become a node
+
+# Fixed after the first start. To grow the volumes, edit each claim.
+storage:
+  size: 2Gi
+  className: ""
+
+backup:
+  enabled: true
+  schedule: "17 2 * * *"
+  timeZone: Etc/UTC
+  keep: 14
+  size: 5Gi
+  className: ""
+  existingClaim: ""       # instead of the claim raft-backups, which outlasts the release
+
+# The data is in the directory generation-N of each volume. Raise it with each restore, and keep it. The old data stays.
+generation: 1
+
+# While a file is named, the voters are stopped, and a job restores that backup into the volume of one node.
+restore:
+  file: ""
+  node: 1                 # its volume must be in the zone of the backups
+
+# With "required", no two voters share a machine. "preferred" is for a trial on fewer machines.
+spread: required
+
+resources:
+  requests: { cpu: 250m, memory: 512Mi }
+  limits: { memory: 512Mi }
+
+# For how many seconds a pod delays its stop while the cluster could not do without it.
+stopDelaySeconds: 60
+
+# The pause between two restarts. DNS may give clients the old address of a pod for 30 s.
+minReadySeconds: 35
+
+# Use 0.0.0.0 where the kernel has no IPv6.
+listenAddress: "[::]"
+
+# The port of /metrics, or of the API in your own image. The service raft-http leads to it.
+httpPort: 8080
+
+# As in the specification of a pod. Further options of the nodes are variables, such as Raft__FeatureLevelLimit.
+env: []
+envFrom: []
+volumes: []
+volumeMounts: []
+podAnnotations: {}
+nodeSelector: {}
+tolerations: []
+serviceAccountName: ""
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 1654
+  runAsGroup: 1654
+  fsGroup: 1654
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: { type: RuntimeDefault }

@@ -1,0 +1,87 @@
+using System.Reactive.Concurrency;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using RxRaft.Hosting;
+using RxRaft.Testing;
+
+namespace RxRaft.Documentation;
+
+public sealed class JobExamples
+{
+    private readonly IConfiguration section = new ConfigurationBuilder().Build();
+    private readonly Reports reports = new();
+
+    [Fact]
+    public void Nightly_job_runs_once_a_night()
+    {
+        // example
+        var options = SimulatedClusterOptions.Create(nodes: 3, seed: 42).WithServices((_, node) => node.AddRaft(section).AddWorkers());
+        using var cluster = new SimulatedCluster(options, new HistoricalScheduler()).Start();
+        cluster.AddClient("web-1", AddServices);
+        cluster.AddClient("web-2", AddServices);
+        cluster.RunFor(TimeSpan.FromSeconds(10));       // the cluster learns of the job
+        for (var night = 0; night < 7; night++)
+        {
+            cluster.AdvanceDate(TimeSpan.FromDays(1));
+            cluster.RunFor(TimeSpan.FromSeconds(10));
+        }
+
+        Assert.Equal(7, reports.Written.Count);
+        // end
+        Assert.True(reports.Sweeps > 0);
+    }
+
+    [Fact]
+    public void Voter_has_a_server_for_operators()
+    {
+        var services = new ServiceCollection();
+        // example
+        services.AddRaft(section).AddLocks().AddWorkers().AddOperatorServer();
+        // end
+
+        Assert.Contains(services, service => service.ImplementationType?.Name == "OperatorServer");
+    }
+
+    private void AddServices(IServiceCollection services)
+    {
+        services.AddSingleton(reports);
+        // example
+        services.AddRaftClient(section)     // or AddRaft
+            .AddJob<NightlyReport>("report", "0 3 * * *", TimeZoneInfo.FindSystemTimeZoneById("Europe/Berlin"))
+            .AddSingletonService<Sweeper>("sweeper");
+        // end
+    }
+
+    // example
+    internal sealed class NightlyReport(Reports reports) : IScheduledJob
+    {
+        public Task ExecuteAsync(JobRun run, CancellationToken cancellationToken) =>
+            reports.WriteAsync(run.Occurrence, run.FencingToken, cancellationToken);
+    }
+
+    internal sealed class Sweeper(Reports reports, TimeProvider time) : ISingletonService
+    {
+        public async Task ExecuteAsync(long fencingToken, CancellationToken cancellationToken)
+        {
+            using var timer = new PeriodicTimer(TimeSpan.FromSeconds(5), time);
+            while (await timer.WaitForNextTickAsync(cancellationToken)) reports.Sweep(fencingToken);
+        }
+    }
+    // end
+
+    internal sealed class Reports
+    {
+        public List<(DateTimeOffset Occurrence, long Token)> Written { get; } = [];
+
+        public int Sweeps { get; private set; }
+
+        public Task WriteAsync(DateTimeOffset occurrence, long token, CancellationToken cancellationToken)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            Written.Add((occurrence, token));
+            return Task.CompletedTask;
+        }
+
+        public void Sweep(long token) => Sweeps += Math.Sign(token);
+    }
+}

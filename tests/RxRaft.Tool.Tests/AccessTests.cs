@@ -1,0 +1,223 @@
+using System.Collections.Generic;
+using System.Linq;
+using System.Net;
+using System.Net.Http;
+using System.Net.Sockets;
+using System.Reactive.Disposables;
+using System.Reactive.Linq;
+using System.Threading;
+using FeatureFlags;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using RxRaft.DistributedLock;
+using RxRaft.Transport;
+
+namespace RxRaft.Tool;
+
+/// <summary>One node with real certificates: ada is an operator, shop has some rights, and guest is not listed.</summary>
+public sealed class AccessTests : IAsyncLifetime
+{
+    private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("rxraft-access-");
+    private readonly IPEndPoint raftAddress = FreePorts.GetEndPoint(), operatorAddress = FreePorts.GetEndPoint();
+    private readonly List<IHost> hosts = [];
+
+    private string Log => string.Join('\n', hosts[0].Services.GetFakeLogCollector().GetSnapshot().Select(record => record.Message));
+
+    private string[] Secured =>
+        [.. GetTls("nodes"), "Clients:ada:IsOperator=true", "Clients:shop:Write:0=settings", "Clients:shop:Read:0=main"];
+
+    public async Task InitializeAsync() => (await ToolRun.Run(
+        "certs", "--cluster", "flags", "--nodes", "2,1", "--shared", "--clients", "ada,shop,guest", "--out", GetPath(""))).Succeeds();
+
+    public async Task DisposeAsync()
+    {
+        foreach (var host in Enumerable.Reverse(hosts)) await ((IAsyncDisposable)host).DisposeAsync();
+        directory.Delete(recursive: true);
+    }
+
+    [Fact]
+    public async Task Client_can_do_only_what_its_rights_allow()
+    {
+        await StartNodeAsync(Secured);
+        await using var shop = RaftClient.Connect(GetOptions("shop"), new Flags());
+        await using var ada = RaftClient.Connect(GetOptions("ada"), new Flags());
+        await ada.ProposeAsync(new("a", true));
+
+        await AssertRefusedAsync("'shop' may not change 'main': add that to Clients:shop:Write", shop.ProposeAsync(new("b", true)));
+        await AssertRefusedAsync("may not change 'main'", shop.ProposeAsync(new("b", true), "key"));
+        Assert.Single(await shop.ReadStateAsync());
+        await WaitForLogAsync("was refused: the client 'shop' may not change 'main'");
+    }
+
+    [Fact]
+    public async Task Client_that_is_not_listed_can_do_nothing()
+    {
+        await StartNodeAsync(Secured);
+        await using var guest = RaftClient.Connect(GetOptions("guest"), new Flags());
+        var locks = (await StartClientAsync("guest", raft => raft.AddLocks())).GetRequiredService<RaftLockProvider>();
+
+        await AssertRefusedAsync("'guest' may not read 'main'", guest.ReadStateAsync());
+        await AssertRefusedAsync("may not read", Task.Run(async () => await guest.States.FirstAsync()));
+        await AssertRefusedAsync("may not read", Task.Run(async () => await guest.ObserveChanges().FirstAsync()));
+        await AssertRefusedAsync("may not change 'locks'", locks.CreateLock("a").AcquireAsync().AsTask());
+    }
+
+    [Fact]
+    public async Task Changes_are_logged_with_the_name_from_the_certificate_and_without_values()
+    {
+        await StartNodeAsync(Secured);
+        var settings = (await StartClientAsync("shop", raft => raft.AddSettings())).GetRequiredService<RaftSettings>();
+
+        await settings.ChangeAsync(new SettingsChange().Set("Mail:Host", "private-1").By("ada"));
+        (await RunAsAsync("ada", "settings", "set", "Mail:Port=private-2")).Succeeds();
+        (await RunAsAsync("ada", "forget-job", "none")).Fails(ExitCode.Refused, "There is no job 'none'");
+
+        await WaitForLogAsync("shop (ada) has changed these settings, in revision 1: Mail:Host");
+        await WaitForLogAsync("ada at 127.0.0.1 has requested PATCH /raft/settings Mail:Port: done");
+        await WaitForLogAsync("ada at 127.0.0.1 has requested DELETE /raft/jobs/none: refused");
+        Assert.DoesNotContain("private-", Log);
+    }
+
+    [Fact]
+    public async Task Only_an_operator_of_this_cluster_is_admitted()
+    {
+        await StartNodeAsync(Secured);
+        await ToolRun.Run("certs", "--cluster", "flags", "--clients", "ada", "--out", GetPath("client-foreign"));
+
+        (await RunAsAsync("ada", "status")).Succeeds("S1 leads");
+        (await RunAsAsync("shop", "status")).Fails(ExitCode.NotAllowed, "'shop' is no operator");
+        (await RunAsAsync("shop", "backup", GetPath("b"))).Fails(ExitCode.NotAllowed, "'shop' is no operator");
+        (await RunAsAsync("foreign/client-ada", "status")).Fails(ExitCode.NotAllowed, "is not accepted");
+        await WaitForLogAsync("shop at 127.0.0.1 was refused, because it is no operator");
+    }
+
+    [Fact]
+    public async Task Old_connections_make_room_for_new_ones()
+    {
+        await StartNodeAsync([]);
+        using var idle = new CompositeDisposable();
+        var clients = Enumerable.Range(0, 65).Select(_ => new TcpClient("127.0.0.1", operatorAddress.Port)).ToList();
+        clients.ForEach(idle.Add);
+
+        // Kestrel itself would close one only after 130 s.
+        await Task.WhenAny(clients.Select(client => client.Client.ReceiveAsync(new byte[1]))).WaitAsync(TimeSpan.FromMinutes(1));
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        Assert.Equal("", await http.GetStringAsync($"http://{operatorAddress}/live"));
+    }
+
+    [Theory]
+    [InlineData("https"), InlineData("http")]
+    public async Task By_default_only_the_probes_are_open(string scheme)
+    {
+        await StartNodeAsync(scheme == "https" ? GetTls("nodes") : []);
+        using var handler = new SocketsHttpHandler { UseProxy = false };
+        handler.SslOptions.RemoteCertificateValidationCallback = (_, certificate, _, _) => certificate is not null;
+        using var http = new HttpClient(handler) { BaseAddress = new($"{scheme}://{operatorAddress}") };
+
+        foreach (var path in new[] { "live", "ready" }) Assert.Equal("", await http.GetStringAsync(path));
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, (await http.GetAsync("can-stop")).StatusCode);      // it is the only voter
+        foreach (var path in new[] { "", "/can-stop", "/backup", "/parts", "/settings", "/dashboard", "/dashboard/dashboard.js" })
+            Assert.Equal(HttpStatusCode.Forbidden, (await http.GetAsync($"raft{path}")).StatusCode);
+        if (scheme == "https") (await RunAsAsync("ada", "status")).Fails(ExitCode.NotAllowed, "'ada' is no operator");
+    }
+
+    [Fact]
+    public async Task Series_of_backups_keeps_the_newest_and_all_other_files()
+    {
+        await StartNodeAsync(Secured);
+        string[] names = ["2020-01-01T030000Z.backup", "2020-01-02T030000Z.backup", "2019.backup"];
+        foreach (var name in names) await File.WriteAllTextAsync(GetPath(name), "");
+
+        (await RunAsAsync("ada", "backup", GetPath(""), "--keep", "2")).Succeeds("Saved");
+
+        Assert.Equal([false, true, true], names.Select(name => File.Exists(GetPath(name))));
+        Assert.Equal(3, directory.GetFiles("*.backup").Length);
+    }
+
+    [Fact]
+    public async Task Rollout_must_not_leave_a_voter_out()
+    {
+        await StartNodeAsync(Secured);
+
+        (await RunAsAsync("ada", "can-roll-out", "--nodes", "2,3")).Fails(ExitCode.Refused, "first run rxraft remove 1");
+    }
+
+    [Theory]
+    [InlineData("Clients:shop:Write:1=worker", "names the part 'worker'")]
+    [InlineData("Clients:shop:Wirte:0=locks", "Clients:shop:Wirte is not a known option")]
+    [InlineData("Clients:bob:Write=locks", "it must be a list")]
+    [InlineData("Clients:Bob:IsOperator=true", "has the name 'Bob'")]
+    [InlineData("Clients:bob=operator", "must be a section")]
+    [InlineData("OperatorListen=8000", "write an IP address and a port")]
+    public async Task Mistake_in_the_rights_stops_the_start(string setting, string error) =>
+        Assert.Contains(error, (await Assert.ThrowsAnyAsync<Exception>(() => StartNodeAsync([.. Secured, setting]))).Message);
+
+    [Fact]
+    public async Task Rights_need_TLS() => Assert.Contains(
+        "Clients needs Tls", (await Assert.ThrowsAnyAsync<Exception>(() => StartNodeAsync(["Clients:ada:IsOperator=true"]))).Message);
+
+    [Theory]
+    [InlineData("rxraft://a.b/client/shop", "a.b shop"), InlineData("Client-My-Shop.a.b.rxraft", "a.b my-shop")]
+    [InlineData("node-2.a.rxraft", "a node 2"), InlineData("rxraft://a/2", "a node 2"), InlineData("client-2.a.rxraft", "a 2")]
+    [InlineData("rxraft://a/client", " "), InlineData("rxraft://a/client/x/y", " "), InlineData("node-x.a.rxraft", " ")]
+    public void Certificate_names_its_owner(string name, string owner) =>
+        Assert.Equal(owner, $"{CertificateOwner.Parse(name)?.Cluster} {CertificateOwner.Parse(name)?.Name}");
+
+    private static async Task AssertRefusedAsync(string reason, Task request)
+    {
+        var failure = await Assert.ThrowsAsync<RaftRequestException>(() => request.WaitAsync(Replicas.MaxWait));
+        Assert.Equal((RejectionCause.NotAllowed, true), (failure.Cause, failure.IsRetrySafe));
+        Assert.Contains(reason, failure.Message);
+    }
+
+    private async Task WaitForLogAsync(string text)
+    {
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
+        for (var ticks = 0; ticks < 2_000 && !Log.Contains(text, StringComparison.Ordinal); ticks++) await timer.WaitForNextTickAsync();
+        Assert.Contains(text, Log);
+    }
+
+    private Task<IServiceProvider> StartNodeAsync(string[] settings) => StartAsync(
+        [
+            "Id=1", $"Listen={raftAddress}", $"Peers:1={raftAddress}", $"OperatorListen={operatorAddress}", "AllowInMemoryStorage=true",
+            "Health:ReadTimeout=00:01:00", .. settings,
+        ],
+        (services, section) => services.AddRaft(section, new Flags()).ServeClients()
+            .AddLocks().AddWorkers().AddSettings().AddOperatorServer());
+
+    private Task<IServiceProvider> StartClientAsync(string name, Action<RaftClusterBuilder> add) => StartAsync(
+        [$"Addresses:0={raftAddress}", .. GetTls($"client-{name}")], (services, section) => add(services.AddRaftClient(section)));
+
+    private async Task<IServiceProvider> StartAsync(string[] settings, Action<IServiceCollection, IConfiguration> register)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(new());
+        builder.Logging.AddFakeLogging();
+        register(builder.Services, new ConfigurationBuilder().AddCommandLine(["Cluster=flags", .. settings]).Build());
+        hosts.Add(builder.Build());
+        await hosts[^1].StartAsync().WaitAsync(Replicas.MaxWait);
+        return hosts[^1].Services;
+    }
+
+    private Task<ToolRun> RunAsAsync(string name, params string[] arguments) => ToolRun.Run(
+    [
+        .. arguments, "--url", $"{operatorAddress}", "--ca", GetPath("ca.pem"),
+        "--cert", GetPath($"client-{name}.pem"), "--key", GetPath($"client-{name}.key"),
+    ]);
+
+    private RaftClientOptions GetOptions(string name) => new()
+    {
+        Cluster = "flags",
+        Addresses = [$"{raftAddress}"],
+        Tls = TlsOptions.LoadPemFiles(GetPath($"client-{name}.pem"), GetPath($"client-{name}.key"), GetPath("ca.pem")),
+    };
+
+    private string[] GetTls(string file) =>
+    [
+        $"Tls:CertificatePath={GetPath(file)}.pem", $"Tls:PrivateKeyPath={GetPath(file)}.key",
+        $"Tls:CertificateAuthorityPath={GetPath("ca.pem")}",
+    ];
+
+    private string GetPath(string name) => Path.Combine(directory.FullName, name);
+}
