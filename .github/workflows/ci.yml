@@ -31,6 +31,33 @@ jobs:
           path: artifacts/swarm
           if-no-files-found: ignore
 
+  # The scenario of .ci/chart, with real images, kubelets and cert-manager.
+  chart:
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v5
+        with:
+          dotnet-version: 10.0.401
+        env:
+          DOTNET_INSTALL_DIR: ${{ runner.temp }}/dotnet
+      - uses: azure/setup-helm@v4
+        with:
+          version: v4.2.0
+      - uses: helm/kind-action@v1
+        with:
+          cluster_name: kind
+          config: .ci/kubernetes/kind.yaml
+      - name: Install cert-manager
+        run: |
+          kubectl apply -f https://github.com/cert-manager/cert-manager/releases/download/v1.19.1/cert-manager.yaml
+          kubectl wait --namespace cert-manager deployments --all --for condition=Available --timeout 5m
+      - run: dotnet build -c Release
+      - run: .ci/chart --kind
+
   # What a user does after cloning: on other systems, and with the oldest and the newest SDK.
   platforms:
     strategy:

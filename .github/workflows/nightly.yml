@@ -20,7 +20,10 @@ jobs:
         run: |
           apt-get update
           apt-get install -y --no-install-recommends ca-certificates curl git libicu72 procps \
-            libfaketime gcc libc6-dev musl qemu-user nftables iproute2
+            libfaketime gcc libc6-dev musl qemu-user nftables iproute2 bubblewrap python3 openssl
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
       - uses: actions/checkout@v6
         with:
           persist-credentials: false

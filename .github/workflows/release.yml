@@ -10,7 +10,7 @@ jobs:
   # Only this job runs code of the repository and of its dependencies. It has no secret, and cannot write.
   build:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 90
     permissions:
       contents: read
     steps:
@@ -28,6 +28,21 @@ jobs:
           DOTNET_INSTALL_DIR: ${{ runner.temp }}/dotnet     # apart from the newer SDKs of the runner
       - run: .ci/run
       - run: .ci/pack "$RUNNER_TEMP/release/packages"
+      - name: Build the images and the chart
+        env:
+          IMAGE_PREFIX: ${{ vars.IMAGE_PREFIX }}
+        run: |
+          : "${IMAGE_PREFIX:?set this variable of the repository to the registry and the owner of the images}"
+          version=${GITHUB_REF_NAME#v} release=$RUNNER_TEMP/release
+          dotnet new install "$release"/packages/RxRaft.Templates.*.nupkg
+          dotnet new rxraft-server -o "$RUNNER_TEMP/server"
+          cp -r "$release/packages" "$RUNNER_TEMP/server"
+          docker build --tag "$IMAGE_PREFIX/rxraft-server:$version" "$RUNNER_TEMP/server"
+          dotnet publish src/RxRaft.Tool -o "$RUNNER_TEMP/tool"
+          docker build --tag "$IMAGE_PREFIX/rxraft:$version" --file src/RxRaft.Tool/Dockerfile "$RUNNER_TEMP/tool"
+          docker save --output "$release/images.tar" "$IMAGE_PREFIX/rxraft-server:$version" "$IMAGE_PREFIX/rxraft:$version"
+          sed -i "s|repository: |&$IMAGE_PREFIX/|" src/chart/values.yaml
+          helm package src/chart --version "$version" --app-version "$version" --destination "$release"
       - uses: actions/upload-artifact@v6
         with:
           name: release
@@ -56,8 +71,29 @@ jobs:
           : "${NUGET_API_KEY:?set this secret of the environment release to a key of the package feed}"
           dotnet nuget push "packages/*.nupkg" --source "$NUGET_SOURCE" --api-key "$NUGET_API_KEY" --skip-duplicate
 
+  push-images:
+    needs: build
+    runs-on: ubuntu-latest
+    timeout-minutes: 15
+    environment: release
+    steps:
+      - uses: actions/download-artifact@v7
+        with:
+          name: release
+      - name: Push the images
+        env:
+          IMAGE_PREFIX: ${{ vars.IMAGE_PREFIX }}
+          REGISTRY_USER: ${{ vars.REGISTRY_USER }}
+          REGISTRY_TOKEN: ${{ secrets.REGISTRY_TOKEN }}
+        run: |
+          : "${REGISTRY_USER:?set this variable of the environment release}" "${REGISTRY_TOKEN:?set this secret of the environment release}"
+          docker login "${IMAGE_PREFIX%%/*}" --username "$REGISTRY_USER" --password-stdin <<< "$REGISTRY_TOKEN"
+          docker load --input images.tar
+          docker push "$IMAGE_PREFIX/rxraft-server:${GITHUB_REF_NAME#v}"
+          docker push "$IMAGE_PREFIX/rxraft:${GITHUB_REF_NAME#v}"
+
   create-release:
-    needs: push-packages
+    needs: [push-packages, push-images]
     runs-on: ubuntu-latest
     timeout-minutes: 15
     permissions:
@@ -72,5 +108,5 @@ jobs:
           GH_REPO: ${{ github.repository }}
           IS_PRERELEASE: ${{ contains(github.ref_name, '-') }}
         run: >-
-          gh release create "$GITHUB_REF_NAME" packages/* --verify-tag
+          gh release create "$GITHUB_REF_NAME" packages/* rxraft-*.tgz --verify-tag
           --title "RxRaft ${GITHUB_REF_NAME#v}" --notes-file notes.md --prerelease="$IS_PRERELEASE"
