@@ -12,6 +12,10 @@ public sealed class SdkTests
         Assert.Contains("\"rollForward\": \"latestMajor\"", Repository.Read("global.json"), StringComparison.Ordinal);
 
     [Fact]
+    public void Native_publish_of_the_sources_does_not_replace_the_binder_of_options() => Assert.Contains(
+        "<EnableConfigurationBindingGenerator>false<", Repository.Read("src/RxRaft.Hosting/RxRaft.Hosting.csproj"));
+
+    [Fact]
     public void Programs_start_on_later_runtimes()
     {
         var settings = File.ReadAllText(Path.ChangeExtension(typeof(SdkTests).Assembly.Location, "runtimeconfig.json"));

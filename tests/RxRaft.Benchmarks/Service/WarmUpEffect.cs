@@ -14,7 +14,7 @@ internal static class WarmUpEffect
     private static readonly int[] Callers = [1, 64, 1_024];
 
     /// <summary>Seconds under load. <see cref="ServiceComparison"/> measures at the second one.</summary>
-    private static readonly int[] Ages = [4, 19, 40];
+    private static readonly int[] Ages = [4, 19, 35];
 
     public static Cli.Command CreateCommand()
     {
@@ -27,7 +27,7 @@ internal static class WarmUpEffect
     {
         var side = new Cli.Argument<string>("side");
         return new Cli.Command("warm-up-turn") { Hidden = true, Arguments = { side } }
-            .RunsAsync(input => input.GetValue(side) == "dotnext" ? RunDotNextAsync() : RunRxRaftAsync());
+            .RunsAsync(input => MeasureAsync(input.GetValue(side) == "dotnext" ? RunDotNextAsync : RunRxRaftAsync));
     }
 
     private static async Task CompareAsync(int turns)
@@ -50,32 +50,39 @@ internal static class WarmUpEffect
         return JsonSerializer.Deserialize<double[][]>(rates)!;
     }
 
-    private static async Task RunRxRaftAsync()
+    private static async Task RunRxRaftAsync(Load load)
     {
         using var stop = new CancellationTokenSource();
         await using var bank = new HostedCluster<ImmutableDictionary<string, long>, Deposit, long>(new Bank());
         await bank.StartAsync();
         var leader = bank.Leader;
-        await MeasureAsync(() => leader.ProposeAsync(Deposit.Draw(), stop.Token));
+        await load(() => leader.ProposeAsync(Deposit.Draw(), stop.Token));
     }
 
-    private static async Task RunDotNextAsync()
+    private static async Task RunDotNextAsync(Load load)
     {
         using var stop = new CancellationTokenSource();
         await using var dotNext = await DotNextCluster.StartAsync();
-        await MeasureAsync(() => dotNext.CommitAsync(JsonSerializer.SerializeToUtf8Bytes(Deposit.Draw()), stop.Token));
+        await load(() => dotNext.CommitAsync(JsonSerializer.SerializeToUtf8Bytes(Deposit.Draw()), stop.Token));
     }
 
-    private static async Task MeasureAsync(Func<Task> call)
+    /// <remarks>Each age gets a new cluster, because our driver for DotNext takes no snapshots, and its log would keep growing.</remarks>
+    private static async Task MeasureAsync(Func<Load, Task> runCluster)
     {
-        var clock = System.Diagnostics.Stopwatch.StartNew();
+        var underLoad = new System.Diagnostics.Stopwatch();
         List<double> rates = [];
-        foreach (var age in Ages)
-        {
-            while (clock.Elapsed.TotalSeconds < age) await CommitSample.CallAsync(call, callers: 64, TimeSpan.FromSeconds(1));
-            foreach (var callers in Callers) rates.Add((await CommitSample.MeasureAsync(call, callers, TimeSpan.FromSeconds(1))).PerSecond);
-        }
-
+        foreach (var age in Ages) await runCluster(call => LoadAsync(call, age));
         Console.WriteLine(JsonSerializer.Serialize(rates.Chunk(Callers.Length)));
+
+        async Task LoadAsync(Func<Task> call, int age)
+        {
+            underLoad.Start();
+            while (underLoad.Elapsed.TotalSeconds < age) await CommitSample.CallAsync(call, callers: 64, TimeSpan.FromSeconds(1));
+            foreach (var callers in Callers) rates.Add((await CommitSample.MeasureAsync(call, callers, TimeSpan.FromSeconds(1))).PerSecond);
+            underLoad.Stop();
+        }
     }
+
+    /// <summary>Keeps making a call to a cluster, and measures its rate.</summary>
+    private delegate Task Load(Func<Task> call);
 }
