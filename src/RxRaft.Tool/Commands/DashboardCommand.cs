@@ -16,7 +16,7 @@ internal static class DashboardCommand
             .WithConnectionOptions().WithAction(async (input, output, cancellationToken) =>
             {
                 using var client = input.Connect();
-                var node = (await client.AskAllAsync(cancellationToken)).RequireOneCluster().First().Url;
+                var node = (await client.AskAllAsync(cancellationToken)).RequireOneCluster()[0].Url;
 
                 // The secret path keeps out other users of this machine, and foreign pages in the browser.
                 var root = new Uri($"http://127.0.0.1:{input.GetValue(port)}/{Guid.NewGuid():N}/");
