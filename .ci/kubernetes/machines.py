@@ -1,4 +1,4 @@
-"""Plays what a control plane lacks without a container engine: three kubelets, DNS, a provisioner of volumes, and cert-manager.
+"""Plays what a control plane lacks without a container engine: five kubelets, DNS, a provisioner of volumes, and cert-manager.
 
 A pod is a process with its own network, host name, user and read-only root. It gets only what its specification says.
 Not played: limits of resources, seccomp, the files of base images, updates of secrets, and the renewal of certificates.
@@ -232,7 +232,7 @@ def issue_certificate(spec):
 
 
 def register():
-    for name in ("machine-1", "machine-2", "machine-3"):
+    for name in ("machine-1", "machine-2", "machine-3", "machine-4", "machine-5"):
         call("/api/v1/nodes", "POST", {
             "metadata": {"name": name, "labels": {"kubernetes.io/hostname": name}},
             "status": {"capacity": {"cpu": "8", "memory": "16Gi", "pods": "50"}, "conditions": [{"type": "Ready", "status": "True"}]}})
