@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Claims;
-using System.Security.Cryptography.X509Certificates;
 using System.Threading.Tasks;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
@@ -12,7 +11,7 @@ using RxRaft.Transport;
 namespace RxRaft.AspNetCore;
 
 /// <summary>Admits operators by their certificates, with the authorities and the rules for TLS that the node has at the moment.</summary>
-/// <remarks>The handshake accepts everybody: probes have no certificate, and a refusal in HTTP can say what is wrong.</remarks>
+/// <remarks>The handshake accepts every caller: probes have no certificate, and a refusal in HTTP can say what is wrong.</remarks>
 internal sealed class OperatorAuthentication(RaftOptions options, RaftHost host, AuditLog audit, bool isDevelopment) : IEndpointFilter
 {
     private TlsCredentials Credentials => (host.Running?.Resources.Transport as TcpTransport)?.GetCredentials()
@@ -20,29 +19,12 @@ internal sealed class OperatorAuthentication(RaftOptions options, RaftHost host,
 
     public ValueTask<SslServerAuthenticationOptions> CreateHandshakeAsync(TlsHandshakeCallbackContext context)
     {
-        var credentials = Credentials;
-        return new(new SslServerAuthenticationOptions
-        {
-            ServerCertificateContext  = credentials.Context,
-            ClientCertificateRequired = true,
-            EnabledSslProtocols       = TlsPolicy.GetOfferedVersions(credentials.Options.MinimumVersion),
-            CertificateChainPolicy    = credentials.CreateChainPolicy(host.Time.GetUtcNow()),
-            ApplicationProtocols      = [SslApplicationProtocol.Http11],
-            AllowTlsResume            = false,
-            AllowRenegotiation        = false,
-            RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
-                certificate is null || TryRecord(certificate, chain, isTrusted: errors == SslPolicyErrors.None),
-        });
+        var peer = new TlsPeer(Credentials);
+        context.Connection.Features.Set(peer);
 
-        // The certificate of a connection must never change.
-        bool TryRecord(X509Certificate certificate, X509Chain? chain, bool isTrusted)
-        {
-            if (context.Connection.Features.Get<VerifiedChain>() is { } known)
-                return known.Certificates[0].RawDataMemory.Span.SequenceEqual(certificate.GetRawCertData());
-
-            context.Connection.Features.Set(VerifiedChain.Create(certificate, chain, isTrusted, CertificateUsage.Client));
-            return true;
-        }
+        var handshake = peer.CreateServerOptions(host.Time.GetUtcNow());
+        handshake.ApplicationProtocols = [SslApplicationProtocol.Http11];       // so only one request at a time checks the peer
+        return new(handshake);
     }
 
     public ValueTask<object?> InvokeAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next)
@@ -70,8 +52,9 @@ internal sealed class OperatorAuthentication(RaftOptions options, RaftHost host,
     /// <inheritdoc cref="SignInLocally" path="/returns"/>
     private string? SignInByCertificate(HttpContext http)
     {
-        if (http.Features.Get<VerifiedChain>() is not { } chain) return "Show the certificate of an operator, with --cert and --key";
-        if (FindTrustProblem(http, chain) is { } untrusted) return untrusted;
+        if (http.Features.Get<TlsPeer>() is not { Chain: { } chain } peer)
+            return "Show the certificate of an operator, with --cert and --key";
+        if (FindTrustProblem(http, peer) is { } untrusted) return untrusted;
 
         var (certificate, cluster) = (chain.Certificates[0], new ClusterName(options.Cluster));
         if (NodeCertificate.FindOwner(certificate, cluster) is not { } owner)
@@ -87,11 +70,10 @@ internal sealed class OperatorAuthentication(RaftOptions options, RaftHost host,
     }
 
     /// <remarks>The chain is checked again, because a connection can outlast a certificate or its authority.</remarks>
-    private string? FindTrustProblem(HttpContext http, VerifiedChain chain)
+    private string? FindTrustProblem(HttpContext http, TlsPeer peer)
     {
         var (credentials, handshake) = (Credentials, http.Features.Get<ITlsHandshakeFeature>()!);
-        return chain.Problem.Case as string
-            ?? credentials.Verify(chain.Certificates[0], chain.Certificates, host.Time.GetUtcNow()).Problem.Case as string
+        return peer.CheckAgain(credentials, host.Time.GetUtcNow()).Case as string
             ?? TlsPolicy.FindProblem(handshake.Protocol, handshake.NegotiatedCipherSuite ?? default, credentials.Options.MinimumVersion);
     }
 }

@@ -2,7 +2,7 @@ using System.Threading;
 
 namespace RxRaft.Transport;
 
-/// <summary>Who is at the other end of a client's connection, and what it may do. Thread-safe.</summary>
+/// <summary>The name and the rights of the client of one connection. Thread-safe.</summary>
 /// <param name="name">From its certificate; null without TLS.</param>
 /// <param name="rights">Null if the node restricts no client.</param>
 /// <param name="report">Gets the reasons of the first refusals.</param>

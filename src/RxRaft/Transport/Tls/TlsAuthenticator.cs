@@ -1,6 +1,5 @@
 using System.ComponentModel;
 using System.IO;
-using System.Net.Security;
 using System.Security.Authentication;
 using System.Threading.Tasks;
 
@@ -37,16 +36,8 @@ internal sealed class TlsAuthenticator(TlsOptions options, ClusterName cluster, 
     {
         try
         {
-            await sslStream.AuthenticateAsClientAsync(new SslClientAuthenticationOptions
-            {
-                TargetHost               = peer is { } target ? NodeCertificate.GetDnsName(cluster, target) : "",
-                ClientCertificateContext = sslStream.Credentials.Context,
-                EnabledSslProtocols      = TlsPolicy.GetOfferedVersions(sslStream.Credentials.Options.MinimumVersion),
-                CertificateChainPolicy   = sslStream.Credentials.CreateChainPolicy(clock.GetUtcNow()),
-                AllowTlsResume           = false,               // a resumed session presents no certificates
-                AllowRenegotiation       = false,
-                RemoteCertificateValidationCallback = (_, certificate, chain, errors) => sslStream.RecordPeer(certificate, chain, errors),
-            }).ConfigureAwait(false);
+            var host = peer is { } target ? NodeCertificate.GetDnsName(cluster, target) : "";
+            await sslStream.AuthenticateAsClientAsync(sslStream.Peer.CreateClientOptions(host, clock.GetUtcNow())).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is AuthenticationException or Win32Exception or NotSupportedException)
         {
@@ -66,16 +57,7 @@ internal sealed class TlsAuthenticator(TlsOptions options, ClusterName cluster, 
     {
         try
         {
-            await sslStream.AuthenticateAsServerAsync(new SslServerAuthenticationOptions
-            {
-                ServerCertificateContext  = sslStream.Credentials.Context,
-                ClientCertificateRequired = true,
-                EnabledSslProtocols       = TlsPolicy.GetOfferedVersions(sslStream.Credentials.Options.MinimumVersion),
-                CertificateChainPolicy    = sslStream.Credentials.CreateChainPolicy(clock.GetUtcNow()),
-                AllowTlsResume            = false,
-                AllowRenegotiation        = false,
-                RemoteCertificateValidationCallback = (_, certificate, chain, errors) => sslStream.RecordPeer(certificate, chain, errors),
-            }).ConfigureAwait(false);
+            await sslStream.AuthenticateAsServerAsync(sslStream.Peer.CreateServerOptions(clock.GetUtcNow())).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is AuthenticationException or Win32Exception or NotSupportedException)
         {
@@ -93,7 +75,7 @@ internal sealed class TlsAuthenticator(TlsOptions options, ClusterName cluster, 
     {
         var weakness = TlsPolicy.FindProblem(stream.SslProtocol, stream.NegotiatedCipherSuite, stream.Credentials.Options.MinimumVersion);
         var problem = weakness is not null ? $"The TLS connection is not accepted: {weakness}"
-            : stream.PeerChain is null ? "The peer presented no certificate"
+            : stream.Peer.Chain is null ? "The peer presented no certificate"
             : FindChainProblem(stream);
         if (problem is not null) throw new ConnectionRejectedException(ConnectionRejectionReason.TlsFailed, problem);
     }
@@ -103,5 +85,5 @@ internal sealed class TlsAuthenticator(TlsOptions options, ClusterName cluster, 
 
     /// <remarks>Names both certificates, because a node that rejects all others is usually the one with the wrong authority.</remarks>
     private string? FindChainProblem(TlsStream stream) =>
-        stream.PeerChain?.Problem.Case is string problem ? $"{problem}. This node has {OwnCertificate}" : null;
+        stream.Peer.Chain?.Problem.Case is string problem ? $"{problem}. This node has {OwnCertificate}" : null;
 }

@@ -92,15 +92,15 @@ internal sealed class TlsSocket(ISocket socket, RecordStream records, TlsStream 
 
     public void SetUnresponsiveTimeout(TimeSpan timeout) => socket.SetUnresponsiveTimeout(timeout);
 
-    public string? FindNodeProblem(NodeId node) => NodeCertificate.FindNodeProblem(stream.PeerChain!.Certificates[0], cluster, node);
+    public string? FindNodeProblem(NodeId node) => NodeCertificate.FindNodeProblem(stream.Peer.Chain!.Certificates[0], cluster, node);
 
-    public string? FindClientProblem() => NodeCertificate.FindClientProblem(stream.PeerChain!.Certificates[0], cluster);
+    public string? FindClientProblem() => NodeCertificate.FindClientProblem(stream.Peer.Chain!.Certificates[0], cluster);
 
-    public CertificateOwner? FindOwner() => NodeCertificate.FindOwner(stream.PeerChain!.Certificates[0], cluster);
+    public CertificateOwner? FindOwner() => NodeCertificate.FindOwner(stream.Peer.Chain!.Certificates[0], cluster);
 
     /// <summary>Checks the other side again. Call it from one thread.</summary>
     public void CheckTrust(TlsCredentials current, DateTimeOffset now) => trust.OnNext(
-        stream.CheckPeerAgain(current, now).Case is string problem ? new Trust.Lost(problem)
+        stream.Peer.CheckAgain(current, now).Case is string problem ? new Trust.Lost(problem)
         : stream.Credentials != current ? new Trust.Outdated()
         : new Trust.Current());
 
