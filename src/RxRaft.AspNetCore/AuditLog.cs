@@ -1,6 +1,7 @@
 using System.Net;
 using System.Threading.Tasks;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.Extensions.Logging;
 
 namespace RxRaft.AspNetCore;
@@ -26,7 +27,11 @@ internal sealed partial class AuditLog(ILoggerFactory loggers) : IEndpointFilter
         var outcome = "done";
         try
         {
-            return await next(context).ConfigureAwait(false);
+            var result = await next(context).ConfigureAwait(false);
+
+            // Logged at once, because a download that never ends still reveals data.
+            if (result is PushStreamHttpResult) outcome = "download started";
+            return result;
         }
         catch (Exception failure)
         {

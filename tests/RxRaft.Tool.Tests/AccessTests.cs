@@ -81,6 +81,16 @@ public sealed class AccessTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Download_is_logged_when_it_starts()
+    {
+        await StartNodeAsync(Secured);
+
+        (await RunAsAsync("ada", "backup", GetPath("b"))).Succeeds();
+
+        await WaitForLogAsync("ada at 127.0.0.1 has requested GET /raft/backup: download started");
+    }
+
+    [Fact]
     public async Task Only_an_operator_of_this_cluster_is_admitted()
     {
         await StartNodeAsync(Secured);
