@@ -59,10 +59,8 @@ internal sealed class LeaderServiceHost<T>(
         logger.LeaderServiceStarted(ServiceName, leadership);
         try
         {
-            var scope = scopeFactory.CreateAsyncScope();
-            await using (scope.ConfigureAwait(false))               // an exception of Dispose is a failure of the service too
-                await scope.ServiceProvider.GetRequiredService<T>().ExecuteAsync(leadership.Term.ToFencingToken(), leadershipLost)
-                    .ConfigureAwait(false);
+            var token = leadership.Term.ToFencingToken();
+            await scopeFactory.RunAsync<T>(service => service.ExecuteAsync(token, leadershipLost)).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (leadershipLost.IsCancellationRequested)
         {

@@ -139,8 +139,7 @@ internal sealed class GroupBalancer(GroupState group, LeaseTable leases, Func<Gu
     {
         if (!seat.Member.Assignments.Exists(MustMove)) return;
 
-        var assignments = seat.Member.Assignments.ConvertAll(one => MustMove(one) ? one with { IsRevoked = true } : one);
-        (seat.Member, leases) = (seat.Member with { Assignments = assignments }).IssueToken(leases, context);
+        (seat.Member, leases) = seat.Member.Revoke(MustMove, leases, context);
         seat.Held -= surplus.Count;
 
         bool MustMove(Assignment one) =>

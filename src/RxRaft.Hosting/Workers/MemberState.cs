@@ -57,6 +57,13 @@ internal sealed record MemberState(string Value, LeaseId Lease, int Partitions, 
         return (this with { Token = issued.LastToken }, issued);
     }
 
+    /// <summary>Revokes the selected partitions. The member learns of that with its new token.</summary>
+    public (MemberState Member, LeaseTable Leases) Revoke(Func<Assignment, bool> isSelected, LeaseTable leases, ApplyContext context)
+    {
+        var assignments = Assignments.ConvertAll(one => isSelected(one) ? one with { IsRevoked = true } : one);
+        return (this with { Assignments = assignments }).IssueToken(leases, context);
+    }
+
     /// <param name="create">Gets the new token.</param>
     public (MemberState Member, LeaseTable Leases) Assign(Func<long, Assignment> create, LeaseTable leases, ApplyContext context)
     {

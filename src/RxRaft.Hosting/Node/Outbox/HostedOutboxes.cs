@@ -37,14 +37,9 @@ internal sealed class HostedOutboxes(IEnumerable<OutboxFactory> factories, IServ
 
     public IEnumerable<OutboxMeasurement> Measure() => runners.Select(runner => runner.Measure()).OfType<OutboxMeasurement>();
 
-    public async Task HandleAsync<TItem, THandler>(OutboxItem<TItem> item, long fencingToken, CancellationToken cancellationToken)
-        where THandler : IOutboxHandler<TItem>
-    {
-        var scope = scopes.CreateAsyncScope();
-        await using (scope.ConfigureAwait(false))
-            await scope.ServiceProvider.GetRequiredService<THandler>().HandleAsync(item, fencingToken, cancellationToken)
-                .ConfigureAwait(false);
-    }
+    public Task HandleAsync<TItem, THandler>(OutboxItem<TItem> item, long fencingToken, CancellationToken cancellationToken)
+        where THandler : IOutboxHandler<TItem> =>
+        scopes.RunAsync<THandler>(handler => handler.HandleAsync(item, fencingToken, cancellationToken));
 
     /// <remarks>When a receiver is down, a whole backlog fails at once.</remarks>
     public void LogFailure(string key, int attempt, Exception failure)

@@ -84,10 +84,9 @@ internal static class JobTable
     {
         if (FindOwner(table, owner) is null) return table;
 
-        var ((group, id), member) = (owner.Member, table.Find(owner.Member)!);
-        var revoked = member with { Assignments = member.Assignments.ConvertAll(one => one with { IsRevoked = true }) };
-        var (informed, leases) = revoked.IssueToken(table.Leases, context);
-        var groups = table.Groups.SetItem(group, table.Groups[group].SetMember(id, informed));
+        var (group, id) = owner.Member;
+        var (revoked, leases) = table.Find(owner.Member)!.Revoke(_ => true, table.Leases, context);
+        var groups = table.Groups.SetItem(group, table.Groups[group].SetMember(id, revoked));
         return table with { Leases = leases, Groups = groups, Revision = table.Revision + 1 };
     }
 

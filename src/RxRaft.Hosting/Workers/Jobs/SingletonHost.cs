@@ -12,15 +12,17 @@ internal sealed class SingletonHost(IServiceProvider services, string group, Par
 
     public static SingletonHost ForService<T>(IServiceProvider services, string group) where T : ISingletonService
     {
+        var scopes = services.GetRequiredService<IServiceScopeFactory>();
         return new(services, group, new((owned, _, stop) => RunAsync(owned.FencingToken, stop), OnEnded: _ => { }));
 
-        Task RunAsync(long token, CancellationToken stop) => RunInScopeAsync<T>(services, service => service.ExecuteAsync(token, stop));
+        Task RunAsync(long token, CancellationToken stop) => scopes.RunAsync<T>(service => service.ExecuteAsync(token, stop));
     }
 
     public static SingletonHost ForJob<T>(IServiceProvider services, string group, JobSchedule schedule) where T : IScheduledJob
     {
+        var scopes = services.GetRequiredService<IServiceScopeFactory>();
         var runner = new JobRunner(
-            group, schedule, (run, stop) => RunInScopeAsync<T>(services, job => job.ExecuteAsync(run, stop)),
+            group, schedule, (run, stop) => scopes.RunAsync<T>(job => job.ExecuteAsync(run, stop)),
             services.GetRequiredService<RaftWorkers>().Services, services.GetRequiredService<RaftProcess>().Time);
         var work = new PartitionWork((owned, _, stop) => runner.RunAsync(owned, stop), OnEnded: _ => { });
         return new(services, group, work with { HasMadeProgress = () => runner.HasMadeProgress });
@@ -37,10 +39,4 @@ internal sealed class SingletonHost(IServiceProvider services, string group, Par
 
     /// <remarks>The workers leave all their groups by themselves.</remarks>
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    private static async Task RunInScopeAsync<T>(IServiceProvider services, Func<T, Task> run) where T : notnull
-    {
-        var scope = services.CreateAsyncScope();
-        await using (scope.ConfigureAwait(false)) await run(scope.ServiceProvider.GetRequiredService<T>()).ConfigureAwait(false);
-    }
 }
