@@ -71,16 +71,23 @@ internal sealed class DeployedCost
         using var plain = await DeployedDriver.PublishAsync(isReadyToRun: false);
         using var published = await DeployedDriver.PublishAsync(isReadyToRun: true);
         await plain.AddNativeServerAsync();
+        List<(string Name, string Program, string System)> runs =
+        [
+            (Floor, plain.Program, "floor"), (Etcd, plain.Program, "etcd"),
+            (Native, plain.Program, "native"), (Ours, plain.Program, "rxraft"),
+        ];
+        if (baseline is not null) runs.Add((Baseline, baseline, "rxraft"));
+
         var cost = new DeployedCost();
         for (var turn = 0; turn < turns; turn++)
         {
             await cost.AddAsync(Host, plain.Program, "host", []);
             await cost.AddAsync(ReadyToRun, published.Program, "rxraft", []);
-            if (baseline is not null) await cost.AddAsync(Baseline, baseline, "rxraft", ListLoads(restSeconds: 20));
-            await cost.AddAsync(Ours, plain.Program, "rxraft", ListLoads(restSeconds: 20));
-            await cost.AddAsync(Native, plain.Program, "native", ListLoads(restSeconds: 2));
-            await cost.AddAsync(Floor, plain.Program, "floor", ListLoads(restSeconds: 2));
-            await cost.AddAsync(Etcd, plain.Program, "etcd", ListLoads(restSeconds: 2));
+
+            // The order rotates. Otherwise a stall of the machine that comes at regular times can hit the same load in every turn.
+            var first = turn % runs.Count;
+            foreach (var run in runs[first..].Concat(runs[..first]))
+                await cost.AddAsync(run.Name, run.Program, run.System, ListLoads(restSeconds: run.System == "rxraft" ? 20 : 2));
         }
 
         var crowd = await DeployedDriver.RunAsync(
