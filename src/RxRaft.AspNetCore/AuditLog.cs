@@ -29,7 +29,7 @@ internal sealed partial class AuditLog(ILoggerFactory loggers) : IEndpointFilter
         {
             var result = await next(context).ConfigureAwait(false);
 
-            // Logged at once, because a download that never ends still reveals data.
+            // Logged at the start, because an incomplete download also reveals data.
             if (result is PushStreamHttpResult) outcome = "download started";
             return result;
         }

@@ -23,7 +23,7 @@ internal sealed class OperatorAuthentication(RaftOptions options, RaftHost host,
         context.Connection.Features.Set(peer);
 
         var handshake = peer.CreateServerOptions(host.Time.GetUtcNow());
-        handshake.ApplicationProtocols = [SslApplicationProtocol.Http11];       // so only one request at a time checks the peer
+        handshake.ApplicationProtocols = [SslApplicationProtocol.Http11];       // CheckAgain needs one request at a time
         return new(handshake);
     }
 

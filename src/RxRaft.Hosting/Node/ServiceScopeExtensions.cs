@@ -5,7 +5,7 @@ namespace RxRaft.Hosting;
 
 internal static class ServiceScopeExtensions
 {
-    /// <summary>Runs a service of the application in a new scope. An exception of its constructor or disposal fails the task too.</summary>
+    /// <summary>Runs a service of the application in a new scope. The task also fails if creating or disposing it throws.</summary>
     public static async Task RunAsync<T>(this IServiceScopeFactory scopes, Func<T, Task> run) where T : notnull
     {
         var scope = scopes.CreateAsyncScope();

@@ -57,7 +57,7 @@ internal sealed record MemberState(string Value, LeaseId Lease, int Partitions, 
         return (this with { Token = issued.LastToken }, issued);
     }
 
-    /// <summary>Revokes the selected partitions. The member learns of that with its new token.</summary>
+    /// <summary>Revokes the selected partitions, and issues a new token, so that the member sees the change.</summary>
     public (MemberState Member, LeaseTable Leases) Revoke(Func<Assignment, bool> isSelected, LeaseTable leases, ApplyContext context)
     {
         var assignments = Assignments.ConvertAll(one => isSelected(one) ? one with { IsRevoked = true } : one);

@@ -84,7 +84,7 @@ internal sealed class DeployedCost
             await cost.AddAsync(Host, plain.Program, "host", []);
             await cost.AddAsync(ReadyToRun, published.Program, "rxraft", []);
 
-            // The order rotates. Otherwise a stall of the machine that comes at regular times can hit the same load in every turn.
+            // The order rotates. Otherwise a periodic stall of the disk could hit the same load in every turn.
             var first = turn % runs.Count;
             foreach (var run in runs[first..].Concat(runs[..first]))
                 await cost.AddAsync(run.Name, run.Program, run.System, ListLoads(restSeconds: run.System == "rxraft" ? 20 : 2));

@@ -4,22 +4,22 @@ using System.Security.Cryptography.X509Certificates;
 namespace RxRaft.Transport;
 
 /// <summary>The other side of one TLS connection. It keeps the certificates of the handshake, which TLS never checks again.</summary>
-/// <remarks>The handshake accepts every peer. Its caller must check <see cref="Chain"/> before it uses the connection.</remarks>
-/// <param name="credentials">Those of this side at the handshake.</param>
+/// <remarks>The handshake accepts every peer. Check <see cref="Chain"/> before you use the connection.</remarks>
+/// <param name="credentials">The credentials of this side at the handshake.</param>
 internal sealed class TlsPeer(TlsCredentials credentials)
 {
-    private TlsCredentials verifiedWith = credentials;
+    private (VerifiedChain Chain, TlsCredentials Credentials)? lastTrusted;
 
-    /// <summary>Null if the peer has not presented a certificate. <see cref="NodeCertificate"/> checks its name.</summary>
+    /// <summary>The result of the handshake; null if the peer has presented no certificate. No name has been checked.</summary>
     public VerifiedChain? Chain { get; private set; }
 
     /// <summary>Returns the options for a handshake in which this side is the client.</summary>
     public SslClientAuthenticationOptions CreateClientOptions(string targetHost, DateTimeOffset now) => new()
     {
         TargetHost               = targetHost,
-        ClientCertificateContext = verifiedWith.Context,
-        EnabledSslProtocols      = TlsPolicy.GetOfferedVersions(verifiedWith.Options.MinimumVersion),
-        CertificateChainPolicy   = verifiedWith.CreateChainPolicy(now),
+        ClientCertificateContext = credentials.Context,
+        EnabledSslProtocols      = TlsPolicy.GetOfferedVersions(credentials.Options.MinimumVersion),
+        CertificateChainPolicy   = credentials.CreateChainPolicy(now),
         AllowTlsResume           = false,               // a resumed session presents no certificates
         AllowRenegotiation       = false,
         RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
@@ -29,10 +29,10 @@ internal sealed class TlsPeer(TlsCredentials credentials)
     /// <summary>Returns the options for a handshake in which this side is the server.</summary>
     public SslServerAuthenticationOptions CreateServerOptions(DateTimeOffset now) => new()
     {
-        ServerCertificateContext  = verifiedWith.Context,
+        ServerCertificateContext  = credentials.Context,
         ClientCertificateRequired = true,
-        EnabledSslProtocols       = TlsPolicy.GetOfferedVersions(verifiedWith.Options.MinimumVersion),
-        CertificateChainPolicy    = verifiedWith.CreateChainPolicy(now),
+        EnabledSslProtocols       = TlsPolicy.GetOfferedVersions(credentials.Options.MinimumVersion),
+        CertificateChainPolicy    = credentials.CreateChainPolicy(now),
         AllowTlsResume            = false,
         AllowRenegotiation        = false,
         RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
@@ -40,17 +40,20 @@ internal sealed class TlsPeer(TlsCredentials credentials)
     };
 
     /// <summary>Returns why the peer is not trusted. Call it only if there is a chain, and from one thread at a time.</summary>
-    /// <remarks>A refusal is final, because only the handshake checks the usage and the revocation of a certificate.</remarks>
+    /// <remarks>A refusal at the handshake is final, because only that checks the usage and the revocation of a certificate.</remarks>
     public Option<string> CheckAgain(TlsCredentials current, DateTimeOffset now)
     {
-        var isOutdated = current != verifiedWith || now > Chain!.FirstToExpire.NotAfter;
-        if (Chain!.Problem.IsNone && isOutdated)
-            (Chain, verifiedWith) = (current.Verify(Chain.Certificates[0], Chain.Certificates, now), current);
+        if (Chain!.Problem.IsSome) return Chain.Problem;
 
-        return Chain.Problem;
+        var (trusted, trustedBy) = lastTrusted ?? (Chain, credentials);
+        if (current == trustedBy && now <= trusted.FirstToExpire.NotAfter) return None;
+
+        var result = current.Verify(Chain.Certificates[0], Chain.Certificates, now);
+        if (result.Problem.IsNone) lastTrusted = (result, current);
+        return result.Problem;
     }
 
-    /// <returns>False if the peer has changed its certificate.</returns>
+    /// <returns>False if the peer has changed its certificate. True does not mean that it is trusted.</returns>
     private bool TryRecord(X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors, CertificateUsage usage)
     {
         if (Chain is { } known) return known.Certificates[0].RawDataMemory.Span.SequenceEqual(certificate?.GetRawCertData());
