@@ -27,7 +27,7 @@ public sealed class SwarmExamples
 
     [Fact]
     [Trait("Category", "Slow")]
-    public void Guide_shows_the_story_of_a_database_that_ignores_fencing_tokens()
+    public void Guide_shows_the_trace_of_a_database_that_ignores_fencing_tokens()
     {
         var failure = Enumerable.Range(1, 30)
             .Select(seed => Record.Exception(() => Swarm.Run((ulong)seed, swarm => Configure(swarm, new(240) { ChecksTokens = false }))))
@@ -43,9 +43,9 @@ public sealed class SwarmExamples
         var result = Swarm.Evaluate(seed: 1, swarm =>
         {
             var database = new Database(orders: 240);
-            Configure(swarm.Without(Troubles.Default), database);
+            Configure(swarm.Without(Faults.Default), database);
             // example
-            swarm.With(new Trouble("the database is down", incident =>
+            swarm.With(new Fault("the database is down", incident =>
             {
                 database.IsDown = true;
                 incident.OnEnd(() => database.IsDown = false);
@@ -53,7 +53,7 @@ public sealed class SwarmExamples
             // end
         });
 
-        Assert.Contains("the database is down", result.Troubles);
+        Assert.Contains("the database is down", result.Faults);
         Assert.Empty(result.Failures);
     }
 

@@ -8,7 +8,7 @@ internal sealed class Caller(Site site, SwarmProcess process, RequestSource sour
     /// <summary>Above the default <c>RequestTimeout</c>, so that the error of a request that times out is seen first.</summary>
     private static readonly TimeSpan MaxAnswerTime = TimeSpan.FromSeconds(15);
 
-    /// <summary>After this time, a trouble no longer excuses an exception of the application.</summary>
+    /// <summary>After this time, a fault no longer excuses an exception of the application.</summary>
     private static readonly TimeSpan CalmTime = TimeSpan.FromMinutes(1);
 
     private readonly List<Task> pending = [];
@@ -35,8 +35,8 @@ internal sealed class Caller(Site site, SwarmProcess process, RequestSource sour
     public bool IsFailedByCluster => last?.Exception?.InnerException is RaftRequestException;
 
     public string Problem =>
-        IsOverdue || last is null ? $"{process} has given no answer since {Story.Format(waitingSince)}, with {pending.Count} waiting"
-        : last.Exception?.InnerException is { } error ? $"{process} answers with {Story.Format(error)}"
+        IsOverdue || last is null ? $"{process} has given no answer since {RunTrace.Format(waitingSince)}, with {pending.Count} waiting"
+        : last.Exception?.InnerException is { } error ? $"{process} answers with {RunTrace.Format(error)}"
         : $"{process} cancels its requests";
 
     private TimeSpan Now => site.Cluster.Now;
@@ -74,8 +74,8 @@ internal sealed class Caller(Site site, SwarmProcess process, RequestSource sour
         if (answer.Exception?.InnerException is not { } error || IsFailedByCluster) return;
 
         if (IsAssertion(error))
-            site.Story.Fail(SwarmJudge.Safety, "the assertions of requests hold", Problem);
+            site.Trace.Fail(RuleKind.Safety, "the assertions of requests hold", Problem);
         else if (process.IsServing && site.Incidents.TrueForAll(incident => incident.EndedAt < Now - CalmTime))
-            site.Story.Fail(SwarmJudge.Progress, "requests succeed while nothing fails", Problem);
+            site.Trace.Fail(RuleKind.Liveness, "requests succeed while nothing fails", Problem);
     }
 }

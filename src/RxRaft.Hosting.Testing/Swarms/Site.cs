@@ -9,7 +9,7 @@ internal sealed class Site : IDisposable
 {
     private static readonly DateTimeOffset FirstDay = new(2000, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
-    private Site(Swarm swarm, SimulatedClusterOptions options, Site? production, Action<string>? trace)
+    private Site(Swarm swarm, SimulatedClusterOptions options, Site? production, Action<string>? log)
     {
         Swarm = swarm;
         options = options.WithServices(RegisterNode) with
@@ -20,14 +20,14 @@ internal sealed class Site : IDisposable
             MaxClockDrift = ProtocolOptions.Default.ClockDriftBound,
         };
         Cluster = new(options, production?.Cluster.Scheduler ?? new HistoricalScheduler(FirstDay));
-        Story = new(() => Cluster.Now, trace);
+        Trace = new(() => Cluster.Now, log);
         foreach (var node in Cluster.Nodes)
             Processes.Add(new(this, swarm.Definition.Nodes!, node) { IsDeployed = !options.NewMembers.Contains(node) });
         if (production is null) AddClients();
 
         Callers = [.. swarm.Definition.Requests.SelectMany(source => Processes.Select(process => new Caller(this, process, source)))];
         Network.CreateTls = name => new(Find(name).Node) { CheckTime = Find(name).HandshakeTime };
-        if (trace is not null) Transcript.Describe(Cluster).Subscribe(trace);
+        if (log is not null) Transcript.Describe(Cluster).Subscribe(log);
         Cluster.Events.Subscribe(OnEvent);
         swarm.Attach(this);
     }
@@ -36,7 +36,7 @@ internal sealed class Site : IDisposable
 
     public SimulatedCluster Cluster { get; }
 
-    public Story Story { get; }
+    public RunTrace Trace { get; }
 
     public List<SwarmProcess> Processes { get; } = [];
 
@@ -65,26 +65,26 @@ internal sealed class Site : IDisposable
 
     /// <summary>Whether a fault affects all processes. One that may last is left out: it must not keep the cluster from serving.</summary>
     public bool HasSharedFault =>
-        Incidents.Exists(incident => incident is { IsActive: true, Target: null, Trouble: { CanLast: false, IsProcedure: false } });
+        Incidents.Exists(incident => incident is { IsActive: true, Target: null, Fault: { CanLast: false, IsProcedure: false } });
 
-    public static Site CreateProduction(Swarm swarm, bool hasSpareNode, Action<string>? trace)
+    public static Site CreateProduction(Swarm swarm, bool hasSpareNode, Action<string>? log)
     {
         var count = swarm.Definition.Nodes!.Count;
-        var mayDiverge = swarm.Definition.Troubles.Exists(trouble => trouble.Alarms.Contains(AlarmKind.StateDiverged));
+        var mayDiverge = swarm.Definition.Faults.Exists(fault => fault.Alarms.Contains(AlarmKind.StateDiverged));
         var options = SimulatedClusterOptions.Create(count, swarm.Seed) with
         {
             NewMembers = hasSpareNode ? [new((ulong)count + 1)] : [],
             CheckDeterminism = swarm.Seed % 8 == 1 && !mayDiverge,        // it takes longer than all the rest
         };
-        return new(swarm, options, production: null, trace);
+        return new(swarm, options, production: null, log);
     }
 
     /// <summary>Creates a cluster of one node, in the same network and the same virtual time as this one.</summary>
     /// <param name="swarm">Has other fakes than this site.</param>
     public Site CreateStaging(Swarm swarm, ulong seed) =>
-        new(swarm, SimulatedClusterOptions.Create(nodes: 1, seed) with { CheckDeterminism = false }, this, trace: null);
+        new(swarm, SimulatedClusterOptions.Create(nodes: 1, seed) with { CheckDeterminism = false }, this, log: null);
 
-    public bool Has(Trouble trouble) => Incidents.Exists(incident => incident.IsActive && incident.Trouble == trouble);
+    public bool Has(Fault fault) => Incidents.Exists(incident => incident.IsActive && incident.Fault == fault);
 
     public void Tick()
     {
@@ -112,7 +112,7 @@ internal sealed class Site : IDisposable
     {
         LastErrorAt = line.At;
         if (line.Category.StartsWith(SimulatedLog.HostCategory, StringComparison.Ordinal)) Find(line.Process).HostFailure ??= error;
-        else Story.AddDetail($"{line.Process} logs {Story.Format(error)}");
+        else Trace.AddDetail($"{line.Process} logs {RunTrace.Format(error)}");
     }
 
     private void OnElected(SimulationEvent.Stepped step)
@@ -130,8 +130,8 @@ internal sealed class Site : IDisposable
 
         foreach (var alarm in alarms.Where(alarm => !step.StateBefore.HasAlarm(alarm.Kind)))
         {
-            Story.Alarms.Add(alarm.Kind);
-            Story.AddDetail($"{step.Node} raises {alarm.Kind}");
+            Trace.Alarms.Add(alarm.Kind);
+            Trace.AddDetail($"{step.Node} raises {alarm.Kind}");
         }
     }
 }

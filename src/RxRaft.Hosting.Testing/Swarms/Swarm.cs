@@ -4,10 +4,10 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace RxRaft.Testing;
 
-/// <summary>A test of a whole application under random troubles, in virtual time. A seed chooses the troubles, and repeats a run.</summary>
+/// <summary>A test of a whole application under random faults, in virtual time. A seed chooses the faults, and repeats a run.</summary>
 /// <remarks>
-/// A run has a minute of troubles. Then a majority of the nodes and some clients are healed, while the others stay sick. Later an operator
-/// applies the remedies of the alarms, and at last all troubles end. Each seed leaves most kinds of troubles out (Groce et al., <i>Swarm
+/// A run has a minute of faults. Then a majority of the nodes and some clients are healed, while the others stay unhealthy. Later an operator
+/// applies the remedies of the alarms, and at last all faults end. Each seed leaves most kinds of faults out (Groce et al., <i>Swarm
 /// Testing</i>, 2012). All code of a run executes one piece at a time, so fakes need no locks. Several runs can execute in parallel.
 /// </remarks>
 public sealed class Swarm
@@ -25,7 +25,7 @@ public sealed class Swarm
     /// <summary>All nodes and then all clients, running or not. Empty before the run starts.</summary>
     public IReadOnlyList<SwarmProcess> Processes => site?.Processes ?? [];
 
-    /// <summary>The troubles that have begun so far, oldest first. Those that have ended are included.</summary>
+    /// <summary>The faults that have begun so far, oldest first. Those that have ended are included.</summary>
     public IReadOnlyList<Incident> Incidents => site?.Incidents ?? [];
 
     /// <summary>Emits an earlier <see cref="Now"/> at each restore, and zero at a recovery. Commands since then may be lost.</summary>
@@ -35,10 +35,10 @@ public sealed class Swarm
 
     internal SwarmDefinition Definition { get; } = new();
 
-    /// <summary>Runs one seed. If it fails, repeats it with fewer troubles to find those that matter.</summary>
+    /// <summary>Runs one seed. If it fails, repeats it with fewer faults to find those that matter.</summary>
     /// <param name="seed">Any number.</param>
     /// <param name="configure">Describes the application and its rules. Called for each repetition, so create all fakes within it.</param>
-    /// <exception cref="SwarmFailedException">A rule is broken. The message has the seed and a short story.</exception>
+    /// <exception cref="SwarmFailedException">A rule is broken. The message has the seed and a short trace.</exception>
     /// <exception cref="InvalidOperationException">
     /// The swarm has no nodes, a registration has no node or client, or <see cref="WithRequests"/> has selected no process.
     /// </exception>
@@ -51,17 +51,17 @@ public sealed class Swarm
     /// <summary>Runs one seed once, and returns its failures instead of throwing them. For searches of many seeds.</summary>
     /// <param name="seed">Any number.</param>
     /// <param name="configure">As for <see cref="Run"/>.</param>
-    /// <param name="trace">Gets each line of the <see cref="Transcript"/> and of the story; null for none.</param>
+    /// <param name="log">Gets each line of the <see cref="Transcript"/> and of the trace; null for none.</param>
     /// <exception cref="InvalidOperationException">
     /// The swarm has no nodes, a registration has no node or client, or <see cref="WithRequests"/> has selected no process.
     /// </exception>
-    public static SwarmResult Evaluate(ulong seed, Action<Swarm> configure, Action<string>? trace = null)
+    public static SwarmResult Evaluate(ulong seed, Action<Swarm> configure, Action<string>? log = null)
     {
         ArgumentNullException.ThrowIfNull(configure);
         if (configure.Method.IsDefined(typeof(AsyncStateMachineAttribute), inherit: false))
             throw new ArgumentException("The function is async, so the run would start before it ends: remove 'async'", nameof(configure));
 
-        return new SwarmCase(seed, configure).Run(trace);
+        return new SwarmCase(seed, configure).Run(log);
     }
 
     /// <summary>Sets the services of three nodes.</summary>
@@ -91,14 +91,14 @@ public sealed class Swarm
         return WithClients(count, (_, services) => register(services));
     }
 
-    /// <summary>Adds processes outside the cluster. At least one of each call is healthy while progress is judged.</summary>
+    /// <summary>Adds processes outside the cluster. At least one of each call is healthy while liveness is checked.</summary>
     /// <param name="count">At least 1.</param>
     /// <param name="register">Must call <c>AddRaftClient</c>. Called for every start.</param>
     public Swarm WithClients(int count, Action<SwarmProcess, IServiceCollection> register) =>
         Change(() => Definition.Clients.Add(ProcessGroup.Create(count, register)));
 
     /// <summary>Gives processes a caller, which sends a request each second unless it still waits for an answer.</summary>
-    /// <param name="request">Gets a new scope of services. It may throw during troubles, but must succeed within 30 s afterwards.</param>
+    /// <param name="request">Gets a new scope of services. It may throw during faults, but must succeed within 30 s afterwards.</param>
     /// <param name="at">Selects one process or more. By default all clients, or all nodes if there are no clients.</param>
     public Swarm WithRequests(Func<IServiceProvider, Task> request, Func<SwarmProcess, bool>? at = null)
     {
@@ -115,37 +115,37 @@ public sealed class Swarm
     {
         ArgumentNullException.ThrowIfNull(workload);
         var test = new WorkloadSwarm<TState, TCommand, TResult>(workload) { FailureDirectory = failureDirectory };
-        return Change(() => Definition.RunWorkload = trace => WorkloadRun.Run(test, Seed, trace));
+        return Change(() => Definition.RunWorkload = log => WorkloadRun.Run(test, Seed, log));
     }
 
-    /// <summary>Adds to the troubles that a seed may choose, which are <see cref="Troubles.Default"/> at first.</summary>
-    /// <param name="troubles">Each replaces one with the same name.</param>
-    public Swarm With(params IReadOnlyList<Trouble> troubles)
+    /// <summary>Adds to the faults that a seed may choose, which are <see cref="Faults.Default"/> at first.</summary>
+    /// <param name="faults">Each replaces one with the same name.</param>
+    public Swarm With(params IReadOnlyList<Fault> faults)
     {
-        ArgumentNullException.ThrowIfNull(troubles);
-        foreach (var trouble in troubles) Without(trouble).Definition.Troubles.Add(trouble);
+        ArgumentNullException.ThrowIfNull(faults);
+        foreach (var fault in faults) Without(fault).Definition.Faults.Add(fault);
         return this;
     }
 
-    /// <summary>Removes the troubles with these names from those that a seed may choose.</summary>
-    public Swarm Without(params IReadOnlyList<Trouble> troubles)
+    /// <summary>Removes the faults with these names from those that a seed may choose.</summary>
+    public Swarm Without(params IReadOnlyList<Fault> faults)
     {
-        ArgumentNullException.ThrowIfNull(troubles);
-        return Change(() => Definition.Troubles.RemoveAll(troubles.Contains));
+        ArgumentNullException.ThrowIfNull(faults);
+        return Change(() => Definition.Faults.RemoveAll(faults.Contains));
     }
 
-    /// <summary>Adds a rule of safety, which must hold during all troubles.</summary>
+    /// <summary>Adds a rule of safety, which must hold during all faults.</summary>
     /// <param name="rule">Its name, such as <c>no order has two invoices</c>.</param>
     /// <param name="holds">Called every 0.1 s of virtual time. For what can be wrong more briefly, use <see cref="Assert"/>.</param>
     /// <param name="describe">Returns details for the report when the rule is broken; null for none.</param>
     public Swarm Always(string rule, Func<bool> holds, Func<string>? describe = null) =>
         Change(() => Definition.Invariants.Add(new(rule, holds, describe)));
 
-    /// <summary>Adds a rule of safety that is checked only in a <see cref="Troubles.CopyForTests"/>, which has its own fakes.</summary>
+    /// <summary>Adds a rule of safety that is checked only in a <see cref="Faults.Clone"/>, which has its own fakes.</summary>
     /// <inheritdoc cref="Always"/>
-    public Swarm AlwaysInCopy(string rule, Func<bool> holds) => Change(() => Definition.CopyInvariants.Add(new(rule, holds)));
+    public Swarm AlwaysInClone(string rule, Func<bool> holds) => Change(() => Definition.CloneInvariants.Add(new(rule, holds)));
 
-    /// <summary>Adds a rule of progress. Once a majority and some clients are healed, it is never false for longer than a limit.</summary>
+    /// <summary>Adds a liveness rule. Once a majority and some clients are healed, it is never false for longer than a limit.</summary>
     /// <param name="rule">Its name, such as <c>all orders have an invoice</c>.</param>
     /// <param name="holds">Called every 0.1 s of virtual time.</param>
     /// <param name="within">The limit in virtual time, from 0 to an hour.</param>
@@ -157,11 +157,11 @@ public sealed class Swarm
         return Change(() => Definition.Goals.Add((new(rule, holds, describe), within)));
     }
 
-    /// <summary>Adds a rule of progress with a short limit. It also applies during the troubles, whenever the cluster must serve.</summary>
+    /// <summary>Adds a liveness rule with a short limit. It also applies during the faults, whenever the cluster must serve.</summary>
     /// <remarks>
-    /// The time starts again when a trouble begins or ends, the operator acts, or the leader changes. It does not count without a healthy
-    /// majority, while a node is half working, as with a slow disk, or while a trouble of your own affects a node or has neither
-    /// <see cref="Trouble.Targets"/> nor <see cref="Trouble.CanLast"/>. The rule must allow for all other troubles of clients and fakes.
+    /// The time starts again when a fault begins or ends, the operator acts, or the leader changes. It does not count without a healthy
+    /// majority, while a node is half working, as with a slow disk, or while a fault of your own affects a node or has neither
+    /// <see cref="Fault.Targets"/> nor <see cref="Fault.CanLast"/>. The rule must allow for all other faults of clients and fakes.
     /// </remarks>
     /// <param name="rule">Its name, such as <c>a free lock gets a holder</c>.</param>
     /// <param name="holds">Called every 0.5 s of virtual time.</param>
@@ -173,7 +173,7 @@ public sealed class Swarm
         return Change(() => Definition.PromptGoals.Add((new(rule, holds, describe), within)));
     }
 
-    /// <summary>Adds a rule of honesty. If it is false for a minute, an alarm or a health check must say so within 15 s.</summary>
+    /// <summary>Adds a rule of monitoring. If it is false for a minute, an alarm or a health check must say so within 15 s.</summary>
     /// <param name="rule">Its name, such as <c>mails are sent</c>.</param>
     /// <param name="holds">Called every 0.1 s of virtual time, once a majority and some clients are healed.</param>
     /// <param name="subject">Must begin a word, in any case, in the name or text of an alarm, or of a check that is not healthy.</param>
@@ -200,16 +200,16 @@ public sealed class Swarm
     }
 
     /// <summary>Checks a rule of safety now, from a fake or a service. It does not throw, so no service can hide the failure.</summary>
-    /// <remarks>It has no effect in a second cluster, such as a copy for tests, whose fakes do not know its past.</remarks>
+    /// <remarks>It has no effect in a second cluster, such as a clone, whose fakes do not know its past.</remarks>
     /// <exception cref="InvalidOperationException">The run has not started.</exception>
     public void Assert(string rule, bool holds, string detail = "")
     {
         if (site is null) throw new InvalidOperationException($"The run has not started: to add a rule, call {nameof(Always)}");
-        if (!holds) site.Story.Fail(SwarmJudge.Safety, rule, detail);
+        if (!holds) site.Trace.Fail(RuleKind.Safety, rule, detail);
     }
 
-    /// <summary>Adds a line to the story of a failure, such as <c>partition 3 moves to client 1</c>.</summary>
-    public void Note(string text) => site?.Story.AddDetail(text);
+    /// <summary>Adds a line to the trace of a failure, such as <c>partition 3 moves to client 1</c>.</summary>
+    public void Note(string text) => site?.Trace.AddDetail(text);
 
     internal static Swarm Create(ulong seed, Action<Swarm> configure)
     {
@@ -231,7 +231,7 @@ public sealed class Swarm
 
     private Swarm Change(Action change)
     {
-        if (site is not null) throw new InvalidOperationException("The run has started: add all processes, troubles and rules before");
+        if (site is not null) throw new InvalidOperationException("The run has started: add all processes, faults and rules before");
 
         change();
         Definition.ChangeCount++;

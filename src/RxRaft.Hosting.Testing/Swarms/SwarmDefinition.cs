@@ -12,11 +12,11 @@ internal sealed class SwarmDefinition : IDisposable
 
     public List<RequestSource> Requests { get; } = [];
 
-    public List<Trouble> Troubles { get; } = [.. Testing.Troubles.Default];
+    public List<Fault> Faults { get; } = [.. Testing.Faults.Default];
 
     public List<Rule> Invariants { get; } = [];
 
-    public List<Rule> CopyInvariants { get; } = [];
+    public List<Rule> CloneInvariants { get; } = [];
 
     public List<(Rule Rule, TimeSpan Limit)> Goals { get; } = [];
 
@@ -28,7 +28,7 @@ internal sealed class SwarmDefinition : IDisposable
 
     public Action? StopWork { get; set; }
 
-    /// <summary>Runs a state machine without hosts, with a trace or none.</summary>
+    /// <summary>Runs a state machine without hosts, with a log or none.</summary>
     public Func<Action<string>?, SwarmResult>? RunWorkload { get; set; }
 
     public Stack<IDisposable> Resources { get; } = [];

@@ -18,7 +18,7 @@ public sealed class SwarmProcess
     /// <summary>The supervisor kills a process whose shutdown takes longer. The default <c>ShutdownTimeout</c> of a host is 30 s.</summary>
     private static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(35);
 
-    /// <summary>Just below the default <c>ShutdownTimeout</c>. An application that has changed that is not judged.</summary>
+    /// <summary>Just below the default <c>ShutdownTimeout</c>. An application that has changed that is not checked.</summary>
     private static readonly TimeSpan ShutdownLimit = TimeSpan.FromSeconds(27);
 
     private readonly Site site;
@@ -35,7 +35,7 @@ public sealed class SwarmProcess
         client = new(SimulatedHosts.Of(Cluster), name, Register);
     }
 
-    /// <summary>Its name in stories, such as <c>S1</c> or <c>client 2</c>.</summary>
+    /// <summary>Its name in traces, such as <c>S1</c> or <c>client 2</c>.</summary>
     public string Name { get; }
 
     /// <summary>False for a client.</summary>
@@ -50,7 +50,7 @@ public sealed class SwarmProcess
     /// <summary>Whether it runs at the moment. One that is paused, starts or shuts down does.</summary>
     public bool IsRunning => client?.IsRunning ?? Cluster.IsRunning(Node);
 
-    /// <summary>Whether it should work: no trouble affects it, and the operator has not stopped it. This asks no health check.</summary>
+    /// <summary>Whether it should work: no fault affects it, and the operator has not stopped it. This asks no health check.</summary>
     public bool IsHealthy => IsEnabled && !site.Incidents.Exists(incident => incident.Affects(this));
 
     /// <summary>The alarms that its node has at the moment. Empty for a client, and while the node does not run.</summary>
@@ -110,7 +110,7 @@ public sealed class SwarmProcess
     private SimulatedApplication? Application =>
         !IsRunning ? null : client?.Application ?? ((SimulatedHost)Cluster.GetHost(Node)!).Application;
 
-    /// <summary>Kills it, if it runs. The supervisor starts it again. Call this only at the beginning or the end of a trouble.</summary>
+    /// <summary>Kills it, if it runs. The supervisor starts it again. Call this only at the beginning or the end of a fault.</summary>
     public void Kill() => End(Cluster.Kill, Cluster.Kill);
 
     /// <summary>Returns the <see cref="Name"/>.</summary>
@@ -118,8 +118,8 @@ public sealed class SwarmProcess
 
     internal bool Has(AlarmKind alarm) => RunningNode is not null && Cluster.GetState(Node).HasAlarm(alarm);
 
-    internal bool Has(Trouble trouble) =>
-        site.Incidents.Exists(incident => incident.IsActive && incident.Target == this && incident.Trouble == trouble);
+    internal bool Has(Fault fault) =>
+        site.Incidents.Exists(incident => incident.IsActive && incident.Target == this && incident.Fault == fault);
 
     internal void Register(IServiceCollection services)
     {
@@ -145,14 +145,14 @@ public sealed class SwarmProcess
 
     internal void Supervise()
     {
-        if (IsRunning && Cluster.Now - (killAt - GracePeriod) > ShutdownLimit) JudgeShutdown();
+        if (IsRunning && Cluster.Now - (killAt - GracePeriod) > ShutdownLimit) CheckShutdown();
         if (Cluster.Now >= killAt) Kill();
         if (IsRunning) return;
 
         if (endedAt is null && killAt is null)
         {
-            LastExit = HostFailure is { } error ? $"{Name} has ended after {Story.Format(error)}" : $"{Name} has ended";
-            site.Story.AddDetail(LastExit);
+            LastExit = HostFailure is { } error ? $"{Name} has ended after {RunTrace.Format(error)}" : $"{Name} has ended";
+            site.Trace.AddDetail(LastExit);
             if (HostFailure is not null) FailedAt = Cluster.Now;
         }
         endedAt ??= Cluster.Now;
@@ -197,20 +197,20 @@ public sealed class SwarmProcess
 
     internal void Isolate() => Do(Cluster.Network.IsolateNode, Cluster.Isolate);
 
-    /// <summary>Has no effect while an incident of <see cref="Troubles.Isolation"/> lasts.</summary>
+    /// <summary>Has no effect while an incident of <see cref="Faults.Isolation"/> lasts.</summary>
     internal void Reconnect()
     {
-        if (!Has(Troubles.Isolation)) Do(Cluster.Network.ReconnectNode, Cluster.Reconnect);
+        if (!Has(Faults.Isolation)) Do(Cluster.Network.ReconnectNode, Cluster.Reconnect);
     }
 
-    /// <summary>A trouble of this process or of the application may delay a shutdown. Those of other machines may not.</summary>
-    private void JudgeShutdown()
+    /// <summary>A fault of this process or of the application may delay a shutdown. Those of other machines may not.</summary>
+    private void CheckShutdown()
     {
         if (Application!.ShutdownTimeout != new HostOptions().ShutdownTimeout) return;
 
-        var isExcused = site.Incidents.Exists(incident => incident.OverAt > Cluster.Now - GracePeriod && incident.Trouble != Troubles.Stop
-            && (incident.Target == this || incident is { Target: null, Trouble.IsProcedure: false }));
-        if (!isExcused) site.Story.Fail(SwarmJudge.Progress, "a shutdown ends", $"{Name} still runs after {Story.Format(ShutdownLimit)}");
+        var isExcused = site.Incidents.Exists(incident => incident.OverAt > Cluster.Now - GracePeriod && incident.Fault != Faults.Stop
+            && (incident.Target == this || incident is { Target: null, Fault.IsProcedure: false }));
+        if (!isExcused) site.Trace.Fail(RuleKind.Liveness, "a shutdown ends", $"{Name} still runs after {RunTrace.Format(ShutdownLimit)}");
     }
 
     private void Start()

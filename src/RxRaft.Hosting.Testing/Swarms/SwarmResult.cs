@@ -12,8 +12,8 @@ public sealed class SwarmResult
     /// <summary>The first failure of each broken rule, oldest first. Empty if the run passed. A safety failure ends the run.</summary>
     public IReadOnlyList<SwarmFailure> Failures { get; internal init; } = [];
 
-    /// <summary>The <see cref="Trouble.Name"/> of each trouble that has begun, oldest first, with repetitions.</summary>
-    public IReadOnlyList<string> Troubles { get; internal init; } = [];
+    /// <summary>The <see cref="Fault.Name"/> of each fault that has begun, oldest first, with repetitions.</summary>
+    public IReadOnlyList<string> Faults { get; internal init; } = [];
 
     /// <summary>An item for each time that a node has raised an alarm, oldest first.</summary>
     public IReadOnlyList<AlarmKind> Alarms { get; internal init; } = [];
@@ -24,47 +24,47 @@ public sealed class SwarmResult
     /// <summary>The number of effects of all nodes. It almost certainly differs between two runs that are not the same.</summary>
     public long EffectCount { get; internal init; }
 
-    /// <summary>Repeats the run with fewer and fewer troubles, and returns the story of the smallest run that breaks a rule.</summary>
+    /// <summary>Repeats the run with fewer and fewer faults, and returns the trace of the smallest run that breaks a rule.</summary>
     /// <param name="failure">One of the <see cref="Failures"/>.</param>
     /// <exception cref="ArgumentException">It is from another run.</exception>
     public string Explain(SwarmFailure failure) => Failures.Contains(failure)
         ? explain(failure)
         : throw new ArgumentException($"This run does not have that failure: pass one of its {nameof(Failures)}", nameof(failure));
 
-    /// <summary>Repeats the run without some troubles, to see what a known failure hides. The others keep their planned times.</summary>
-    /// <param name="troubles">Their names.</param>
-    public SwarmResult RepeatWithout(params IReadOnlyList<string> troubles)
+    /// <summary>Repeats the run without some faults, to see what a known failure hides. The others keep their planned times.</summary>
+    /// <param name="faults">Their names.</param>
+    public SwarmResult RepeatWithout(params IReadOnlyList<string> faults)
     {
-        ArgumentNullException.ThrowIfNull(troubles);
-        return repeatWithout(troubles);
+        ArgumentNullException.ThrowIfNull(faults);
+        return repeatWithout(faults);
     }
 }
 
 /// <summary>A broken rule.</summary>
-/// <param name="Judge">The kind of the rule.</param>
+/// <param name="Kind">The kind of the rule.</param>
 /// <param name="Rule">Its name, which is the same for all seeds.</param>
 /// <param name="At">The virtual time since the start of the run.</param>
 /// <param name="Detail">What was seen. It may be empty.</param>
-public sealed record SwarmFailure(SwarmJudge Judge, string Rule, TimeSpan At, string Detail);
+public sealed record SwarmFailure(RuleKind Kind, string Rule, TimeSpan At, string Detail);
 
 /// <summary>The kinds of rules that a <see cref="Swarm"/> checks.</summary>
-public enum SwarmJudge
+public enum RuleKind
 {
     /// <summary>Nothing wrong happens, whatever fails.</summary>
     Safety,
 
     /// <summary>The work gets done while a majority of the nodes and some clients are healthy.</summary>
-    Progress,
+    Liveness,
 
     /// <summary>Alarms and health checks say what is true, and their remedies work.</summary>
-    Honesty,
+    Monitoring,
 }
 
-/// <summary>Reports a broken rule of a <see cref="Swarm"/>. The message has the seed, and the troubles that matter.</summary>
+/// <summary>Reports a broken rule of a <see cref="Swarm"/>. The message has the seed, and the faults that matter.</summary>
 public sealed class SwarmFailedException : RaftException
 {
-    internal SwarmFailedException(string story, SwarmFailure failure) : base(story) => Failure = failure;
+    internal SwarmFailedException(string trace, SwarmFailure failure) : base(trace) => Failure = failure;
 
-    /// <summary>The first failure of the run with all its troubles.</summary>
+    /// <summary>The first failure of the run with all its faults.</summary>
     public SwarmFailure Failure { get; }
 }

@@ -5,29 +5,29 @@ internal sealed class SwarmRun : IDisposable
 {
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Above the default lifetime of a lease, whose end is the last effect of most troubles.</summary>
-    private static readonly TimeSpan MinJudgedTime = TimeSpan.FromSeconds(15);
+    /// <summary>Above the default lifetime of a lease, whose end is the last effect of most faults.</summary>
+    private static readonly TimeSpan MinCheckTime = TimeSpan.FromSeconds(15);
 
     private readonly SwarmCase test;
-    private readonly ProgressJudge progress;
-    private readonly HonestyJudge honesty;
-    private readonly PromptnessJudge promptness;
-    private readonly AlarmJudge alarms;
-    private readonly StatusJudge status;
+    private readonly LivenessChecker liveness;
+    private readonly MonitoringChecker monitoring;
+    private readonly PromptnessChecker promptness;
+    private readonly AlarmChecker alarms;
+    private readonly StatusChecker status;
     private readonly List<Site> sites;
-    private string? mistake;        // an error in the test itself, which is thrown without a story
+    private string? mistake;        // an error in the test itself, which is thrown without a trace
 
-    private SwarmRun(SwarmCase test, Swarm swarm, Action<string>? trace)
+    private SwarmRun(SwarmCase test, Swarm swarm, Action<string>? log)
     {
         this.test = test;
-        var plan = PlannedTrouble.Choose(test.Seed, swarm.Definition);
-        Site = Site.CreateProduction(swarm, hasSpareNode: plan.Exists(planned => planned.Trouble.NeedsSpareNode), trace);
+        var plan = PlannedFault.Choose(test.Seed, swarm.Definition);
+        Site = Site.CreateProduction(swarm, hasSpareNode: plan.Exists(planned => planned.Fault.NeedsSpareNode), log);
         sites = [Site];
         Schedule = new(this, plan.FindAll(planned => !test.Omitted.Contains(planned.Number)));
         Operator = new(this);
         Rollout = new(this);
-        progress = new(this);
-        honesty = new(this);
+        liveness = new(this);
+        monitoring = new(this);
         promptness = new(this);
         alarms = new(Site);
         status = new(this);
@@ -35,39 +35,39 @@ internal sealed class SwarmRun : IDisposable
 
     public Site Site { get; }
 
-    public TroubleSchedule Schedule { get; }
+    public FaultSchedule Schedule { get; }
 
     public Operator Operator { get; }
 
     public Rollout Rollout { get; }
 
-    public Story Story => Site.Story;
+    public RunTrace Trace => Site.Trace;
 
     public TimeSpan Now => Site.Cluster.Now;
 
-    public static RunOutcome Play(SwarmCase test, Swarm swarm, Action<string>? trace)
+    public static RunOutcome Play(SwarmCase test, Swarm swarm, Action<string>? log)
     {
-        using var run = new SwarmRun(test, swarm, trace);
+        using var run = new SwarmRun(test, swarm, log);
         try
         {
             run.PlayPhases();
         }
         catch (PropertyViolationException violation)
         {
-            run.Story.Fail(SwarmJudge.Safety, GetRule(violation), violation.Message);
+            run.Trace.Fail(RuleKind.Safety, GetRule(violation), violation.Message);
         }
         catch (RunEndedException)
         {
-            // The story has the failure.
+            // The trace has the failure.
         }
-        catch (Exception failure) when (run.Now > TimeSpan.Zero)        // a mistake in the first registrations needs no story
+        catch (Exception failure) when (run.Now > TimeSpan.Zero)        // a mistake in the first registrations needs no trace
         {
-            run.Story.Fail(SwarmJudge.Safety, "the code of the test does not throw", $"{failure}");
+            run.Trace.Fail(RuleKind.Safety, "the code of the test does not throw", $"{failure}");
         }
         if (run.mistake is { } mistake && test.Omitted.IsEmpty) throw new InvalidOperationException(mistake);
 
         var begun = run.Site.Incidents.Select(incident => incident.Plan).DistinctBy(planned => planned.Number).ToList();
-        return new(run.Story, run.Schedule.Plan, begun, run.Now, run.Site.Cluster.EffectCount);
+        return new(run.Trace, run.Schedule.Plan, begun, run.Now, run.Site.Cluster.EffectCount);
     }
 
     /// <summary>Advances the time until a condition holds.</summary>
@@ -82,16 +82,16 @@ internal sealed class SwarmRun : IDisposable
     public void Wait(TimeSpan duration) => WaitUntil(() => false, duration);
 
     /// <summary>Records a failure after which the rest of the run would mean nothing, and ends the run.</summary>
-    public void Abort(SwarmJudge judge, string rule, string detail)
+    public void Abort(RuleKind kind, string rule, string detail)
     {
-        Story.Fail(judge, rule, detail);
+        Trace.Fail(kind, rule, detail);
         throw new RunEndedException();
     }
 
     public void CheckSafety(List<Rule> rules)
     {
         foreach (var rule in rules)
-            if (!rule.Holds(this)) Abort(SwarmJudge.Safety, rule.Name, rule.Describe());
+            if (!rule.Holds(this)) Abort(RuleKind.Safety, rule.Name, rule.Describe());
     }
 
     /// <summary>Adds another cluster of the same application, with fakes of its own. It starts with the next tick.</summary>
@@ -110,7 +110,7 @@ internal sealed class SwarmRun : IDisposable
         foreach (var site in sites) site.Dispose();
     }
 
-    /// <summary>All halts share one rule name, because another node may halt when troubles are left out.</summary>
+    /// <summary>All halts share one rule name, because another node may halt when faults are left out.</summary>
     private static string GetRule(PropertyViolationException violation) =>
         violation is { InnerException: not null, Property: not VirtualProcess.ServiceHealth } ? "no node halts" : violation.Property;
 
@@ -127,38 +127,38 @@ internal sealed class SwarmRun : IDisposable
 
     private void PlayPhases()
     {
-        progress.RequireStart();
+        liveness.RequireStart();
         Schedule.Play();
 
-        var hasLastingTroubles = Schedule.HealMajority();
-        Judge(hasLastingTroubles ? HonestyJudge.ReportLimit : MinJudgedTime);
-        if (Story.Failures is []) Schedule.Operate(Operator.RequireRoutineOfMajority);
-        if (Story.Failures is [] && Schedule.PlayExtras(TroublePhase.AfterJudgement)) Judge(MinJudgedTime);
+        var hasLastingFaults = Schedule.HealMajority();
+        Check(hasLastingFaults ? MonitoringChecker.ReportLimit : MinCheckTime);
+        if (Trace.Failures is []) Schedule.Operate(Operator.RequireRoutineOfMajority);
+        if (Trace.Failures is [] && Schedule.PlayExtras(FaultPhase.AfterCheck)) Check(MinCheckTime);
 
         var hadAlarms = new Remedies(this).ApplyAll();
-        if (hasLastingTroubles || hadAlarms)
+        if (hasLastingFaults || hadAlarms)
         {
             Schedule.EndAll(_ => true);
-            Judge(MinJudgedTime);
+            Check(MinCheckTime);
         }
-        if (Story.Failures is not []) return;
+        if (Trace.Failures is not []) return;
 
         mistake = FindRequestsWithoutProcess();     // before the idle end, which removes the callers
-        honesty.RequireSilence();
-        progress.RequireIdleLog();
-        if (Story.Failures is []) Schedule.Operate(Operator.RequireRoutineOfAll);
+        monitoring.RequireSilence();
+        liveness.RequireIdleLog();
+        if (Trace.Failures is []) Schedule.Operate(Operator.RequireRoutineOfAll);
     }
 
     /// <summary>Watches for at least a duration, and then until each rule has held once more or has failed.</summary>
-    private void Judge(TimeSpan duration)
+    private void Check(TimeSpan duration)
     {
         Wait(Schedule.RemainingAftermath);
         var (start, end) = (Now, Now + duration);
         while (true)
         {
-            var isProgressDecided = progress.Check(start, end);
-            var isHonestyDecided = honesty.Check(start, end);
-            if (Now >= end && isProgressDecided && isHonestyDecided) return;
+            var isLivenessDecided = liveness.Check(start, end);
+            var isMonitoringDecided = monitoring.Check(start, end);
+            if (Now >= end && isLivenessDecided && isMonitoringDecided) return;
 
             Tick();
         }
@@ -173,7 +173,7 @@ internal sealed class SwarmRun : IDisposable
         promptness.Tick();
         alarms.Tick();
         status.Tick();
-        if (Story.Failures.Exists(failure => failure.Judge == SwarmJudge.Safety || failure.Rule == test.SoughtRule))
+        if (Trace.Failures.Exists(failure => failure.Kind == RuleKind.Safety || failure.Rule == test.SoughtRule))
             throw new RunEndedException();
     }
 

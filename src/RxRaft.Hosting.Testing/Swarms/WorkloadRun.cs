@@ -4,15 +4,15 @@ namespace RxRaft.Testing;
 internal static class WorkloadRun
 {
     public static SwarmResult Run<TState, TCommand, TResult>(
-        WorkloadSwarm<TState, TCommand, TResult> test, ulong seed, Action<string>? trace)
+        WorkloadSwarm<TState, TCommand, TResult> test, ulong seed, Action<string>? log)
     {
         SimulatedCluster? cluster = null;
         var result = test.Run(seed, created =>
         {
             cluster = created;
-            if (trace is not null) Transcript.Describe(created).Subscribe(trace);
+            if (log is not null) Transcript.Describe(created).Subscribe(log);
         });
-        return new(Explain, repeatWithout: _ => Run(test, seed, trace: null))
+        return new(Explain, repeatWithout: _ => Run(test, seed, log: null))
         {
             Failures = [.. result.Failure.Map(Convert)],
             Duration = result.VirtualTime,
@@ -21,16 +21,16 @@ internal static class WorkloadRun
 
         SwarmFailure Convert(SimulationFailure failure)
         {
-            var judge = failure.Property == SimulationFailure.Liveness ? SwarmJudge.Progress : SwarmJudge.Safety;
+            var kind = failure.Property == SimulationFailure.Liveness ? RuleKind.Liveness : RuleKind.Safety;
             var file = result.FailureFile.Match(path => $"\nThe playground opens {path}", "");
-            return new(judge, failure.Property, result.VirtualTime, failure.Detail + file);
+            return new(kind, failure.Property, result.VirtualTime, failure.Detail + file);
         }
 
         string Explain(SwarmFailure failure)
         {
-            var story = test.Shrink(seed).Match(
+            var trace = test.Shrink(seed).Match(
                 shrunk => string.Join('\n', ["These events are enough:", .. shrunk.Transcript]), () => $"The run had {result.Description}");
-            return $"Seed {seed} breaks \"{failure.Rule}\": {failure.Detail}\n{story}";
+            return $"Seed {seed} breaks \"{failure.Rule}\": {failure.Detail}\n{trace}";
         }
     }
 }

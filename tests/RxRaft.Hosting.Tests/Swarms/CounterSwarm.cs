@@ -5,13 +5,13 @@ using RxRaft.Testing;
 
 namespace RxRaft.Hosting.Swarms;
 
-/// <summary>Swarms of a replicated counter, with only the troubles that a test adds.</summary>
+/// <summary>Swarms of a replicated counter, with only the faults that a test adds.</summary>
 internal static class CounterSwarm
 {
     public static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
     public static Swarm WithCounter(this Swarm swarm, int nodes = 1, Action<RaftBuilder>? register = null) =>
-        swarm.Without(Troubles.Default).WithNodes(nodes, (_, services) =>
+        swarm.Without(Faults.Default).WithNodes(nodes, (_, services) =>
         {
             var raft = services.AddRaft(_ => { }, new ServiceCluster.Counter()).ServeClients();
             register?.Invoke(raft);
@@ -23,21 +23,21 @@ internal static class CounterSwarm
     public static Task<int> IncrementAsync(IServiceProvider services) =>
         services.GetRequiredService<IRaftClient<int, int, int>>().ProposeAsync(1);
 
-    /// <summary>Returns a trouble that lasts in every seed.</summary>
-    public static Trouble MakeLasting(Trouble trouble) => new(trouble.Name, incident =>
+    /// <summary>Returns a fault that lasts in every seed.</summary>
+    public static Fault MakeLasting(Fault fault) => new(fault.Name, incident =>
     {
-        trouble.Begin(incident);
+        fault.Begin(incident);
         incident.Duration = null;
     })
     {
-        Targets = trouble.Targets,
-        Alarms = trouble.Alarms,
+        Targets = fault.Targets,
+        Alarms = fault.Alarms,
     };
 
-    public static SwarmFailure AssertBreaks(SwarmJudge judge, string rule, Action<Swarm> configure)
+    public static SwarmFailure AssertBreaks(RuleKind kind, string rule, Action<Swarm> configure)
     {
         var failure = Assert.Single(Swarm.Evaluate(seed: 1, configure).Failures);
-        Assert.Equal((judge, rule), (failure.Judge, failure.Rule));
+        Assert.Equal((kind, rule), (failure.Kind, failure.Rule));
         return failure;
     }
 }

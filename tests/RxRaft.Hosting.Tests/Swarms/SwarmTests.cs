@@ -9,10 +9,10 @@ using static RxRaft.Hosting.Swarms.CounterSwarm;
 
 namespace RxRaft.Hosting.Swarms;
 
-/// <summary>Repetitions, stories, and the mistakes of a test.</summary>
+/// <summary>Repetitions, traces, and the mistakes of a test.</summary>
 public sealed class SwarmTests
 {
-    private static readonly Trouble[] Harmless = [.. "abcdefg".Select(name => new Trouble($"harmless {name}", _ => { }))];
+    private static readonly Fault[] Harmless = [.. "abcdefg".Select(name => new Fault($"harmless {name}", _ => { }))];
 
     private static readonly WorkloadDefinition<int, int, int> Workload = new(new ServiceCluster.Counter(), (_, _, _) => 1);
 
@@ -27,33 +27,33 @@ public sealed class SwarmTests
         static List<string> Trace(ulong seed)
         {
             List<string> lines = [];
-            Swarm.Evaluate(seed, swarm => swarm.WithCounter().WithRequests(IncrementAsync).With(Troubles.Kill, Troubles.Pause), lines.Add);
+            Swarm.Evaluate(seed, swarm => swarm.WithCounter().WithRequests(IncrementAsync).With(Faults.Kill, Faults.Pause), lines.Add);
             return lines;
         }
     }
 
     [Fact]
-    public void Story_has_only_the_troubles_that_matter()
+    public void Trace_has_only_the_faults_that_matter()
     {
-        var story = Assert.Throws<SwarmFailedException>(() => Swarm.Run(seed: 6, FailAfterTwoTroubles)).Message;
+        var trace = Assert.Throws<SwarmFailedException>(() => Swarm.Run(seed: 6, FailAfterTwoFaults)).Message;
 
-        Assert.Contains(Swarm.Evaluate(seed: 6, FailAfterTwoTroubles).Troubles, name => name is not ("spark" or "gas"));
-        Assert.Matches("""^Seed 6 breaks "nothing burns"\. 2 of its \d+ troubles are enough:""", story);
-        Assert.Contains("s  it smells", story, StringComparison.Ordinal);
-        Assert.DoesNotContain("harmless", story, StringComparison.Ordinal);
+        Assert.Contains(Swarm.Evaluate(seed: 6, FailAfterTwoFaults).Faults, name => name is not ("spark" or "gas"));
+        Assert.Matches("""^Seed 6 breaks "nothing burns"\. 2 of its \d+ faults are enough:""", trace);
+        Assert.Contains("s  it smells", trace, StringComparison.Ordinal);
+        Assert.DoesNotContain("harmless", trace, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Repetition_without_a_trouble_keeps_the_others()
+    public void Repetition_without_a_fault_keeps_the_others()
     {
-        var rest = Swarm.Evaluate(seed: 6, FailAfterTwoTroubles).RepeatWithout("spark");
+        var rest = Swarm.Evaluate(seed: 6, FailAfterTwoFaults).RepeatWithout("spark");
 
         Assert.Empty(rest.Failures);
-        Assert.Contains("gas", rest.Troubles);
+        Assert.Contains("gas", rest.Faults);
     }
 
     [Fact]
-    public void Fake_that_outlives_a_run_is_named_as_the_reason_for_a_long_story()
+    public void Fake_that_outlives_a_run_is_named_as_the_reason_for_a_long_trace()
     {
         var checks = 0;
 
@@ -120,11 +120,11 @@ public sealed class SwarmTests
     private static void AssertRefused(string advice, Action<Swarm> configure) =>
         Assert.Contains(advice, Assert.Throws<InvalidOperationException>(() => Swarm.Run(1, configure)).Message, StringComparison.Ordinal);
 
-    private static void FailAfterTwoTroubles(Swarm swarm)
+    private static void FailAfterTwoFaults(Swarm swarm)
     {
         var (hasSpark, hasGas) = (false, false);
-        var spark = new Trouble("spark", _ => hasSpark = true) { Weight = 1_000 };
-        var gas = new Trouble("gas", Leak) { Weight = 1_000 };
+        var spark = new Fault("spark", _ => hasSpark = true) { Weight = 1_000 };
+        var gas = new Fault("gas", Leak) { Weight = 1_000 };
         swarm.WithCounter().With([.. Harmless, spark, gas]).Always("nothing burns", () => !(hasSpark && hasGas));
 
         void Leak(Incident _)

@@ -40,15 +40,15 @@ public sealed class JobTests : IDisposable
 
     [Theory]
     [InlineData("kill"), InlineData("stop"), InlineData("pause"), InlineData("isolate")]
-    public void Interrupted_run_is_repeated_with_its_occurrence_and_a_higher_token(string trouble)
+    public void Interrupted_run_is_repeated_with_its_occurrence_and_a_higher_token(string fault)
     {
         work = (_, time, stop) => Task.Delay(TimeSpan.FromSeconds(20), time, stop);
         AddReplicas("a", "b");
         Skip(hours: 3, seconds: 3);
 
-        if (trouble == "kill") Cluster.Kill(Owner);
-        else if (trouble == "stop") Cluster.Stop(Owner);
-        else if (trouble == "pause") Cluster.Pause(Owner, TimeSpan.FromSeconds(18));
+        if (fault == "kill") Cluster.Kill(Owner);
+        else if (fault == "stop") Cluster.Stop(Owner);
+        else if (fault == "pause") Cluster.Pause(Owner, TimeSpan.FromSeconds(18));
         else Cluster.Isolate(Owner);
         fleet.Advance(45);
 

@@ -25,7 +25,7 @@ internal sealed class Bookkeeping(Shop shop)
 
     /// <summary>The occurrences follow the date of the cluster, also if a majority of the voters agrees on a wrong one.</summary>
     private bool WasDateWrong =>
-        2 * shop.Swarm.Incidents.Where(one => one.Trouble == Troubles.WrongClock).DistinctBy(one => one.Process).Count() > shop.NodeCount;
+        2 * shop.Swarm.Incidents.Where(one => one.Fault == Faults.WrongClock).DistinctBy(one => one.Process).Count() > shop.NodeCount;
 
     public static void AddTo(Shop shop) => new Bookkeeping(shop).AddRules();
 
@@ -37,8 +37,8 @@ internal sealed class Bookkeeping(Shop shop)
             if (shop.HasWork(process)) raft.AddJob<Runs>(Closing, "*/10 * * * * *").AddSingletonService<Runs>(Sweeper);
         });
         shop.BecomesIdle = false;
-        Store.AddTroubles();
-        Store.AddTroubles([Closing, Sweeper]);
+        Store.AddFaults();
+        Store.AddFaults([Closing, Sweeper]);
 
         shop.Swarm
             .Eventually("a singleton service runs", () => Store.IsServed(Sweeper) || !Store.CanBeServed(Sweeper), Shop.RecoveryLimit)

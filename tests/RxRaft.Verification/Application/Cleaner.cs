@@ -11,7 +11,7 @@ internal sealed class Cleaner(Shop shop, IServiceProvider services, Cleaner.Atte
 {
     private const string Resource = "the cleanup";
 
-    /// <summary>Work fails for 15 s in each of two sick processes, and its last failure counts for another 12 s.</summary>
+    /// <summary>Work fails for 15 s in each of two unhealthy processes, and its last failure counts for another 12 s.</summary>
     private static readonly TimeSpan MoveLimit = TimeSpan.FromSeconds(45);
 
     /// <summary>A run must last 10 s longer than the one that has failed, which counts for up to two minutes.</summary>
@@ -20,21 +20,21 @@ internal sealed class Cleaner(Shop shop, IServiceProvider services, Cleaner.Atte
     public static void AddTo(Shop shop)
     {
         var (store, attempts) = (shop.Store, new Attempts());
-        store.AddTroubles();
+        store.AddFaults();
         shop.Register((_, raft) => (raft as RaftBuilder)?.AddLeaderService<Cleaner>().Services.AddSingleton(shop).AddSingleton(attempts));
         shop.Swarm
             .Eventually("leader work runs", () => store.IsServed(Resource) || !store.CanBeServed(Resource) || Fails(), Shop.RecoveryLimit)
-            .Eventually("leader work leaves a sick process", () => !Fails() || !CanMove(), MoveLimit)
+            .Eventually("leader work leaves an unhealthy process", () => !Fails() || !CanMove(), MoveLimit)
             .HoldsOrIsReported("leader work that fails is reported", () => !Fails(), nameof(Cleaner))
             .HoldsOrIsReported("leader work that does not end is reported", () => !store.Running.Any(IsOverdue), nameof(Cleaner))
             .Eventually("LeaderWorkStuck ends with its cause", () => !shop.Swarm.Processes.Any(HasNeedlessAlarm), AlarmEndLimit)
             .Eventually("leader work leaves a process where it hangs", () => !IsBlocked() || !CanMove(), Shop.RecoveryLimit);
         shop.ExpectAlarm(AlarmKind.LeaderWorkStuck, "leader work that fails", Fails, promptSeconds: 25);
-        shop.ExpectPromptly("leader work runs", () => store.IsServed(Resource) || store.WasSick, seconds: 8 + shop.CleanupSeconds);
+        shop.ExpectPromptly("leader work runs", () => store.IsServed(Resource) || store.WasFaulty, seconds: 8 + shop.CleanupSeconds);
 
         bool IsBlocked() => !store.IsServed(Resource) && !Fails() && !store.HangsUnnoticed(Resource);
 
-        bool HasNeedlessAlarm(SwarmProcess node) => node.IsHealthy && !store.Has(Sickness.Throws, node, Resource)
+        bool HasNeedlessAlarm(SwarmProcess node) => node.IsHealthy && !store.Has(WorkFault.Throws, node, Resource)
             && node.Alarms.Any(alarm => alarm.Kind == AlarmKind.LeaderWorkStuck);
 
         // The guide says that a leader tries again at least every 10 s.
@@ -42,7 +42,7 @@ internal sealed class Cleaner(Shop shop, IServiceProvider services, Cleaner.Atte
 
         // A node at which the work has failed recently is not tried again.
         bool CanMove() => shop.Swarm.Processes.Any(node =>
-            node is { IsNode: true, IsHealthy: true } && !store.Has(Sickness.Throws, node, Resource) && !attempts.FailedIn.Contains(node));
+            node is { IsNode: true, IsHealthy: true } && !store.Has(WorkFault.Throws, node, Resource) && !attempts.FailedIn.Contains(node));
 
         bool IsOverdue(Work work) => work is { Resource: Resource, HasOverrun: true } && !store.WasPaused(work.Job.Process);
     }

@@ -2,15 +2,15 @@ using System.Linq;
 
 namespace RxRaft.Verification.Application;
 
-/// <summary>The troubles of <c>Apply</c> at S1. The others share one state machine, so that the swarm compares them.</summary>
+/// <summary>The faults of <c>Apply</c> at S1. The others share one state machine, so that the swarm compares them.</summary>
 internal sealed class FragileNode(Shop shop)
 {
     public const string MemoryShortage = "out of memory";
 
-    /// <summary>It then stops applying. When the trouble ends, it restarts with more memory.</summary>
+    /// <summary>It then stops applying. When the fault ends, it restarts with more memory.</summary>
     public bool IsOutOfMemory { get; private set; }
 
-    /// <summary>Whether each order leaves a wrong value in its state. The first order after the trouble corrects that.</summary>
+    /// <summary>Whether each order leaves a wrong value in its state. The first order after the fault corrects that.</summary>
     public bool Miscalculates { get; private set; }
 
     public bool HasMiscalculated { get; private set; }
@@ -20,10 +20,10 @@ internal sealed class FragileNode(Shop shop)
     public void AddRules(Func<SwarmProcess, bool> hasBook)
     {
         Func<SwarmProcess, bool> isTarget = process => Is(process) && hasBook(process);
-        shop.Add(new Trouble(MemoryShortage, Exhaust) { Targets = isTarget, CanLast = true, Alarms = [AlarmKind.ApplyStopped] });
+        shop.Add(new Fault(MemoryShortage, Exhaust) { Targets = isTarget, CanLast = true, Alarms = [AlarmKind.ApplyStopped] });
         if (!shop.HasSmallLimits || shop.NodeCount == 1) return;
 
-        shop.Add(new Trouble("wrong state", Miscalculate) { CanLast = true, Weight = 8, Alarms = [AlarmKind.StateDiverged] });
+        shop.Add(new Fault("wrong state", Miscalculate) { CanLast = true, Weight = 8, Alarms = [AlarmKind.StateDiverged] });
         shop.ExpectAlarm(AlarmKind.StateDiverged, "a wrong state", IsAlarmDue, promptSeconds: 60);
 
         bool IsAlarmDue() => Miscalculates && shop.Swarm.Processes.Any(process => isTarget(process) && process.IsHealthy);

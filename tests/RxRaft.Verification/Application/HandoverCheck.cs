@@ -3,16 +3,16 @@ using System.Linq;
 
 namespace RxRaft.Verification.Application;
 
-/// <summary>Holds the workers to the table in their guide whenever a trouble comes alone: its effect and its time are known then.</summary>
+/// <summary>Holds the workers to the table in their guide whenever a fault comes alone: its effect and its time are known then.</summary>
 internal sealed class HandoverCheck(Shop shop, Indexers indexers)
 {
-    /// <summary>After this time, no lease and no pause before a restart is left of an earlier trouble.</summary>
+    /// <summary>After this time, no lease and no backoff is left of an earlier fault.</summary>
     private static readonly TimeSpan CalmTime = TimeSpan.FromSeconds(40);
 
     private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(1 + Store.MaxStopSeconds);
     private static readonly TimeSpan DeathLimit = TimeSpan.FromSeconds(12), JoinLimit = TimeSpan.FromSeconds(5);
 
-    /// <summary>The group just before the current trouble; null if it was not balanced.</summary>
+    /// <summary>The group just before the current fault; null if it was not balanced.</summary>
     private (int Starts, Dictionary<SwarmProcess, int> Shares)? before;
 
     public string Problem { get; private set; } = "";
@@ -29,18 +29,18 @@ internal sealed class HandoverCheck(Shop shop, Indexers indexers)
 
     /// <summary>The remedy of an alarm is no incident, but may restart the members.</summary>
     private static bool HasOperatorStopped(IEnumerable<SwarmProcess> members, Incident incident) => members.Any(member =>
-        !member.IsHealthy && !(incident is { IsActive: true, Trouble.Targets: not null } && incident.Process == member));
+        !member.IsHealthy && !(incident is { IsActive: true, Fault.Targets: not null } && incident.Process == member));
 
     private string? FindProblem(Incident incident, int moves, Dictionary<SwarmProcess, int> shares)
     {
-        var (trouble, now) = (incident.Trouble, shop.Swarm.Now);
-        if (trouble == Troubles.LeadershipTransfer) return Expect(0);
-        if (trouble != Troubles.Stop && trouble != Troubles.Kill && trouble != Troubles.Crash) return null;
+        var (fault, now) = (incident.Fault, shop.Swarm.Now);
+        if (fault == Faults.LeadershipTransfer) return Expect(0);
+        if (fault != Faults.Stop && fault != Faults.Kill && fault != Faults.Crash) return null;
 
         var hasQuorum = shop.Swarm.Processes.Count(process => process is { IsNode: true, IsRunning: true }) >= 2;
         if (incident.Process.IsNode) return hasQuorum && !shares.ContainsKey(incident.Process) ? Expect(0) : null;
 
-        var leftBy = incident.StartedAt + (trouble == Troubles.Stop ? StopLimit : DeathLimit);
+        var leftBy = incident.StartedAt + (fault == Faults.Stop ? StopLimit : DeathLimit);
         if (shares.Count == 1 || now < leftBy || incident.EndedAt < leftBy) return null;
         if (incident.IsActive) return Expect(shares[incident.Process]);
         return now < incident.EndedAt + JoinLimit ? null : Expect(shares[incident.Process] + shares.Values.Sum() / shares.Count);

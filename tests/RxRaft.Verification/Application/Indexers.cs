@@ -45,7 +45,7 @@ internal sealed class Indexers
 
     private Store Store => shop.Store;
 
-    /// <remarks>The last process is a client. No rule is judged in the middle of a rollout.</remarks>
+    /// <remarks>The last process is a client. No rule is checked in the middle of a rollout.</remarks>
     private string[] Partitions => GetPartitions(shop.Swarm.Processes[^1]);
 
     private IEnumerable<string> Unserved => Partitions.Where(partition => !Store.IsServed(partition));
@@ -59,8 +59,8 @@ internal sealed class Indexers
     private void AddRules()
     {
         shop.Register((_, raft) => raft.AddWorkers());
-        Store.AddTroubles();
-        Store.AddTroubles(firstPartitions);
+        Store.AddFaults();
+        Store.AddFaults(firstPartitions);
 
         var handovers = new HandoverCheck(shop, this);
         if (usesObservables || shop.CleanupSeconds == 0)
@@ -70,14 +70,14 @@ internal sealed class Indexers
         shop.Swarm
             .Eventually($"{kind} serve all partitions", () => !Neglected.Any(), Shop.RecoveryLimit,
                 () => $"Not {string.Join(", ", Neglected)}")
-            .Eventually("members have equal shares", () => HasTroubles() || Unserved.Any() || IsBalanced, Shop.RecoveryLimit)
+            .Eventually("members have equal shares", () => HasFaults() || Unserved.Any() || IsBalanced, Shop.RecoveryLimit)
             .HoldsOrIsReported($"{kind} that do not run are reported", () => Unserved.All(Store.HangsUnnoticed) || !members.Any(), Group)
             .Eventually("PartitionsUnserved ends with its cause", () => !HasNeedlessAlarm(), TimeSpan.FromSeconds(150));
         shop.ExpectSteady("partitions stay served", () => !Neglected.Any(), forSeconds: 8, withinSeconds: 120);
         shop.ExpectPromptly("partitions pass on", () => !Unserved.Any() || shop.MayDelayLeases() || !HasHealthyMember(), seconds: 18);
         shop.ExpectAlarm(AlarmKind.PartitionsUnserved, "work that fails or is stuck", IsAlarmDue, promptSeconds: 58);
-        shop.ExpectCheck("raft-workers", process => HasSickMember(process) ? false : null, withinSeconds: 16);
-        shop.ExpectProgress("members see each other", members, job => !HasTroubles() && !SeesAllMembers(job));
+        shop.ExpectCheck("raft-workers", process => HasUnhealthyMember(process) ? false : null, withinSeconds: 16);
+        shop.ExpectProgress("members see each other", members, job => !HasFaults() && !SeesAllMembers(job));
         shop.ExpectProgress("healthy members join again", members, job => seenMembers.ContainsKey(job) && !SeesItself(job));
     }
 
@@ -92,15 +92,15 @@ internal sealed class Indexers
     private bool HasNeedlessAlarm() => !Unserved.Any() && !Overdue.Any() && shop.Swarm.Processes
         .Any(node => node.IsHealthy && node.Alarms.Any(alarm => alarm.Kind == AlarmKind.PartitionsUnserved));
 
-    private bool HasSickMember(SwarmProcess process) => members.Any(job => job.Process == process) && !shop.IsIdle
+    private bool HasUnhealthyMember(SwarmProcess process) => members.Any(job => job.Process == process) && !shop.IsIdle
         && (shop.IsCutOff(process) || Overdue.Any(work => work.Job.Process == process) || FailsAlone(process));
 
     /// <summary>With other members, the partition would move on.</summary>
     private bool FailsAlone(SwarmProcess process) =>
         shop.Swarm.Processes.Count(shop.HasWork) == 1 && shop.FindRecent(TimeSpan.FromSeconds(15)).Count() == 1
-        && Store.Has(Sickness.Throws, process, Partitions[0]);
+        && Store.Has(WorkFault.Throws, process, Partitions[0]);
 
-    private bool HasTroubles() => shop.FindRecent(TimeSpan.Zero).Any();
+    private bool HasFaults() => shop.FindRecent(TimeSpan.Zero).Any();
 
     private bool SeesItself(Job job) => seenMembers[job].Any(member => member.Value == job.Process.Name);
 

@@ -11,7 +11,7 @@ internal sealed class Invoicers(Shop shop)
 {
     private const string InTurns = "the lock 'invoices'", Kept = "the lock 'import'";
 
-    /// <summary>A lease may end a lifetime after a trouble, and a write of a slow disk 25 s after it.</summary>
+    /// <summary>A lease may end a lifetime after a fault, and a write of a slow disk 25 s after it.</summary>
     private static readonly TimeSpan CalmTime = TimeSpan.FromSeconds(40);
 
     private string? needlessLoss;
@@ -24,7 +24,7 @@ internal sealed class Invoicers(Shop shop)
     private void AddRules()
     {
         shop.Register((_, raft) => raft.AddLocks());
-        Store.AddTroubles();
+        Store.AddFaults();
         shop.AddJob(shop.HasWork, job => job.RepeatAsync(1, end => KeepAsync(job, Kept, end)));
         shop.AddJob(shop.HasWork, job => job.RepeatAsync(1, end => KeepAsync(job, $"the lock of {job.Process}", end)));
         var waiters = shop.AddJob(shop.HasWork, job => job.RepeatAsync(1, end => TakeTurnAsync(job, end)));
@@ -84,8 +84,8 @@ internal sealed class Invoicers(Shop shop)
     private void OnLost(Job job)
     {
         shop.Swarm.Note($"{job.Process} loses a lock");
-        Trouble[] harmless = [Troubles.Burst, Troubles.LeadershipTransfer, Troubles.Snapshots, Troubles.WrongClock, Troubles.CopyForTests];
-        if (!job.IsStopping && shop.FindRecent(CalmTime).All(incident => harmless.Contains(incident.Trouble)))
+        Fault[] harmless = [Faults.Burst, Faults.LeadershipTransfer, Faults.Snapshots, Faults.WrongClock, Faults.Clone];
+        if (!job.IsStopping && shop.FindRecent(CalmTime).All(incident => harmless.Contains(incident.Fault)))
             needlessLoss ??= $"{job.Process} has lost it";
     }
 }

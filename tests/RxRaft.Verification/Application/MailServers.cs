@@ -24,7 +24,7 @@ internal sealed class MailServers(Shop shop)
     /// <summary>Whether a mail may be in the outbox because of its server.</summary>
     public bool IsFailing => refuses || hangs;
 
-    private bool HadBurst => shop.Swarm.Incidents.Any(incident => incident.Trouble == Troubles.Burst);
+    private bool HadBurst => shop.Swarm.Incidents.Any(incident => incident.Fault == Faults.Burst);
 
     public static string GetReceiver(long order) => order % 2 == 0 ? Unreliable : Reliable;
 
@@ -37,7 +37,7 @@ internal sealed class MailServers(Shop shop)
             .Eventually("mails are sent", () => IsOnTime(Reliable), Shop.RecoveryLimit)
             .Eventually("mails are sent after an outage", () => refuses || hangs || IsOnTime(Unreliable), RetryLimit)
             .HoldsOrIsReported("late mails are reported", () => IsOnTime(Unreliable), Unreliable)
-            .AlwaysInCopy("a copy for tests sends no mail", () => sent.Count == 0);
+            .AlwaysInClone("a clone sends no mail", () => sent.Count == 0);
         shop.ExpectPromptly("mails are sent", () => IsOnTime(Reliable) || HadBurst, seconds: 18);
 
         bool IsOnTime(string receiver) => !canBeSent()
@@ -50,7 +50,7 @@ internal sealed class MailServers(Shop shop)
         if (!sent.Contains(order)) expected.Add((order, shop.Swarm.Now));
     }
 
-    private static Trouble Create(string name, Action<bool> set) => new(name, incident =>
+    private static Fault Create(string name, Action<bool> set) => new(name, incident =>
     {
         set(true);
         incident.OnEnd(() => set(false));

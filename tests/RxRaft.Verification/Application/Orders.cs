@@ -86,7 +86,7 @@ internal sealed class Orders
         mails.AddRules(() => IsDeployed && !Has(BookBugs.MarkSentThrows) && !(shop.Swarm.Now - markSentMendedAt < OutboxRetryLimit / 2));
         shop.Swarm.Eventually("the outbox empties", () => !IsLate() || mails.IsFailing || Has(BookBugs.MarkSentThrows), OutboxRetryLimit);
         shop.ExpectAlarm(AlarmKind.OutboxStuck, "an old mail", IsOld, promptSeconds: 10);
-        shop.Swarm.AlwaysInCopy("a copy with mails raises OutboxPaused", () => !IsLate() || shop.HasAlarm(AlarmKind.OutboxPaused));
+        shop.Swarm.AlwaysInClone("a copy with mails raises OutboxPaused", () => !IsLate() || shop.HasAlarm(AlarmKind.OutboxPaused));
 
         bool IsLate() => IsDeployed && outbox.Age > MaxDelay;
 
@@ -107,7 +107,7 @@ internal sealed class Orders
     /// <remarks>The next order carries the change into the state.</remarks>
     private void AddBug(string name, BookBugs bug, AlarmKind alarm)
     {
-        shop.Add(new Trouble(name, Begin) { CanLast = true, Weight = 1.5, Alarms = [alarm] });
+        shop.Add(new Fault(name, Begin) { CanLast = true, Weight = 1.5, Alarms = [alarm] });
 
         void Begin(Incident incident)
         {
@@ -125,7 +125,7 @@ internal sealed class Orders
 
     private bool MayHaveWrongDate()
     {
-        var wrongClocks = shop.Swarm.Incidents.Where(one => one.Trouble == Troubles.WrongClock).DistinctBy(one => one.Process).Count();
+        var wrongClocks = shop.Swarm.Incidents.Where(one => one.Fault == Faults.WrongClock).DistinctBy(one => one.Process).Count();
         return wrongClocks > 0 && 2 * wrongClocks >= shop.NodeCount;
     }
 

@@ -36,7 +36,7 @@ internal sealed class Prices(Shop shop)
         shop.AddJob(shop.HasWork, job => job.RepeatAsync(shop.Random.NextBetween(4, 12), end => ChangeAsync(job, end)));
         shop.ExpectProgress("settings arrive", shop.AddJob(_ => true, ReadAsync), job => job.HasWaitedFor(5), promptSeconds: 14);
         shop.ExpectCheck("raft-settings", process => shop.IsCutOff(process) ? false : null, withinSeconds: 16);
-        shop.Add(new Trouble("invalid setting", MakeTypo) { CanLast = true, Weight = 5 });
+        shop.Add(new Fault("invalid setting", MakeTypo) { CanLast = true, Weight = 5 });
         shop.Swarm
             .HoldsOrIsReported("an invalid setting is reported", () => shop.Swarm.Now - invalidAt > TimeSpan.FromSeconds(13), "settings");
     }

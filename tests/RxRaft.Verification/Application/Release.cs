@@ -3,24 +3,24 @@ namespace RxRaft.Verification.Application;
 /// <summary>What the next release of the shop changes.</summary>
 internal enum Release { NewLevel, ThrowingMigration, CorrectedMigration, NewLevelOfPart, NewPart, FirstStateMachine, MainBesideParts }
 
-internal static class ReleaseTroubles
+internal static class ReleaseFaults
 {
     /// <summary>Returns the deployments of a release under names of their own, so that a failure says which one it has met.</summary>
-    public static Trouble[] GetTroubles(this Release release) => release switch
+    public static Fault[] GetFaults(this Release release) => release switch
     {
         Release.NewLevel => Deploy("a new feature level"),
         Release.ThrowingMigration => Deploy("a migration that throws", AlarmKind.UpgradeFailed),
         Release.CorrectedMigration => Deploy("a migration that needs corrected data", AlarmKind.UpgradeFailed),
         Release.NewLevelOfPart => Deploy("a new level of a part"),
-        Release.NewPart => [.. Deploy("a new part"), Troubles.RollbackWithoutLimit],
+        Release.NewPart => [.. Deploy("a new part"), Faults.RollbackWithoutLimit],
         Release.FirstStateMachine => Deploy("a first state machine"),
         Release.MainBesideParts => Deploy("a main state machine beside parts"),
         _ => throw new ArgumentOutOfRangeException(nameof(release)),
     };
 
-    private static Trouble[] Deploy(string change, params AlarmKind[] alarms) =>
+    private static Fault[] Deploy(string change, params AlarmKind[] alarms) =>
     [
-        Troubles.Upgrade with { Name = $"upgrade to {change}", Weight = 1.5, Alarms = alarms },
-        Troubles.Rollback with { Name = $"rollback of {change}", Weight = 2, Alarms = alarms },
+        Faults.Upgrade with { Name = $"upgrade to {change}", Weight = 1.5, Alarms = alarms },
+        Faults.Rollback with { Name = $"rollback of {change}", Weight = 2, Alarms = alarms },
     ];
 }

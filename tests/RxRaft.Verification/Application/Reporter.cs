@@ -9,7 +9,7 @@ namespace RxRaft.Verification.Application;
 /// <summary>A group with one worker, in the last client. When that dies, only an alarm can help.</summary>
 internal sealed class Reporter(Shop shop)
 {
-    private static readonly Trouble[] Deaths = [Troubles.Crash, Troubles.Kill, Troubles.Pause, Troubles.Isolation];
+    private static readonly Fault[] Deaths = [Faults.Crash, Faults.Kill, Faults.Pause, Faults.Isolation];
 
     private Job? latest;
     private int dataLossesAtWork;
@@ -27,7 +27,7 @@ internal sealed class Reporter(Shop shop)
     }
 
     private bool HasDied() => latest is { IsStopping: false, ServedAt.Ticks: > 0 } && dataLossesAtWork == shop.DataLossCount
-        && shop.FindRecent(TimeSpan.Zero).Any(incident => Deaths.Contains(incident.Trouble) && incident.Process == Client);
+        && shop.FindRecent(TimeSpan.Zero).Any(incident => Deaths.Contains(incident.Fault) && incident.Process == Client);
 
     private async Task JoinAsync(Job job)
     {

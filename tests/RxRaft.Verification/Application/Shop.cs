@@ -16,14 +16,14 @@ internal sealed class Shop
     /// <summary>A lease that expires (10 s), a request that times out (10 s), a failover, and a shutdown that hangs (30 s).</summary>
     public static readonly TimeSpan RecoveryLimit = TimeSpan.FromSeconds(55);
 
-    private static readonly Trouble[] LeaseDelays =
+    private static readonly Fault[] LeaseDelays =
     [
-        Troubles.Restore, Troubles.Recovery, Troubles.CrashLoop, Troubles.FlappingNetwork, Troubles.SlowHandshakes, Troubles.FullDisk,
-        Troubles.LowDisk, Troubles.StalledApply,
+        Faults.Restore, Faults.Recovery, Faults.CrashLoop, Faults.FlappingNetwork, Faults.SlowHandshakes, Faults.FullDisk,
+        Faults.LowDisk, Faults.StalledApply,
     ];
 
     private readonly List<Action<SwarmProcess, RaftClusterBuilder>> registrations = [];
-    private readonly List<Trouble> troubles = [];
+    private readonly List<Fault> faults = [];
     private readonly int nodesWithWork;
     private readonly int? snapshotEntries;
     private readonly TimeSpan? quietFrom;
@@ -75,12 +75,12 @@ internal sealed class Shop
     /// <summary>Whether a process runs background work. All clients do, and none, some or all of the nodes.</summary>
     public bool HasWork(SwarmProcess process) => !process.IsNode || Swarm.Processes.Take(nodesWithWork).Contains(process);
 
-    /// <summary>Adds troubles to the swarm. Each replaces one with the same name.</summary>
-    public void Add(params IEnumerable<Trouble> added) => troubles.AddRange(added);
+    /// <summary>Adds faults to the swarm. Each replaces one with the same name.</summary>
+    public void Add(params IEnumerable<Fault> added) => faults.AddRange(added);
 
-    /// <summary>Lets the operator repair the sick processes when an alarm comes.</summary>
+    /// <summary>Lets the operator repair the unhealthy processes when an alarm comes.</summary>
     public void RepairProcessesAt(AlarmKind alarm) =>
-        Add(troubles.FindAll(one => one.Targets is not null).Select(one => one with { Alarms = [.. one.Alarms, alarm] }));
+        Add(faults.FindAll(one => one.Targets is not null).Select(one => one with { Alarms = [.. one.Alarms, alarm] }));
 
     public void Register(Action<SwarmProcess, RaftClusterBuilder> register) => registrations.Add(register);
 
@@ -115,10 +115,10 @@ internal sealed class Shop
         Swarm.Promptly($"{rule} promptly", () => IsIdle || holds(), TimeSpan.FromSeconds(seconds));
 
     /// <summary>Whether a lease may pass on later than a lifetime after the death of its holder, as the guides say.</summary>
-    public bool MayDelayLeases() => Store.WasSick || FindRecent(TimeSpan.FromSeconds(15))
-        .Any(incident => LeaseDelays.Contains(incident.Trouble) || incident.Trouble.Name == FragileNode.MemoryShortage);
+    public bool MayDelayLeases() => Store.WasFaulty || FindRecent(TimeSpan.FromSeconds(15))
+        .Any(incident => LeaseDelays.Contains(incident.Fault) || incident.Fault.Name == FragileNode.MemoryShortage);
 
-    /// <summary>Adds a rule of progress that must hold for a time without a break. Work that runs only now and then is not done.</summary>
+    /// <summary>Adds a liveness rule that must hold for a time without a break. Work that runs only now and then is not done.</summary>
     public void ExpectSteady(string rule, Func<bool> holds, double forSeconds, double withinSeconds)
     {
         var brokenAt = TimeSpan.Zero;
@@ -142,7 +142,7 @@ internal sealed class Shop
         bool Holds() => !isDue() || HasAlarm(kind);
     }
 
-    /// <summary>Adds the rule that a health check has the right result, also during troubles.</summary>
+    /// <summary>Adds the rule that a health check has the right result, also during faults.</summary>
     /// <param name="isHealthy">Returns null if either result may be right.</param>
     public void ExpectCheck(string name, Func<SwarmProcess, bool?> isHealthy, double withinSeconds) => AddJob(_ => true, async job =>
     {
@@ -163,19 +163,19 @@ internal sealed class Shop
 
     /// <summary>Whether a process certainly reaches no leader.</summary>
     public bool IsCutOff(SwarmProcess process) => (NodeCount > 1 || !process.IsNode) && DataLossCount == 0
-        && FindRecent(TimeSpan.Zero).Any(incident => incident.Trouble == Troubles.Isolation && incident.Process == process);
+        && FindRecent(TimeSpan.Zero).Any(incident => incident.Fault == Faults.Isolation && incident.Process == process);
 
-    /// <summary>The incidents that have been active within a duration before now. An ambush counts only when it strikes.</summary>
+    /// <summary>The incidents that have been active within a duration before now. A targeted fault counts only when it strikes.</summary>
     public IEnumerable<Incident> FindRecent(TimeSpan duration) =>
-        Swarm.Incidents.Where(one => one.EndedAt > Swarm.Now - duration && one.Trouble != Troubles.Ambush);
+        Swarm.Incidents.Where(one => one.EndedAt > Swarm.Now - duration && one.Fault != Faults.TargetedAtRaft);
 
     private void AddFeatures()
     {
-        Add(Troubles.All.Except([Troubles.Upgrade, Troubles.Rollback]).Concat(Release.GetTroubles()));
+        Add(Faults.All.Except([Faults.Upgrade, Faults.Rollback]).Concat(Release.GetFaults()));
 
-        // A pause has less to find here than in most applications. A node that is sick but still answers has more.
-        Trouble[] common = [Troubles.Pause, Troubles.FullDisk, Troubles.LowDisk, Troubles.StalledApply, Troubles.CrashLoop];
-        Add(common.Select(trouble => trouble with { Weight = 2 }));
+        // A pause has less to find here than in most applications. A node that is unhealthy but still answers has more.
+        Fault[] common = [Faults.Pause, Faults.FullDisk, Faults.LowDisk, Faults.StalledApply, Faults.CrashLoop];
+        Add(common.Select(fault => fault with { Weight = 2 }));
         Register((_, raft) => raft.Services.AddHealthChecks().AddRaftLiveness(maxStoppingTime: TimeSpan.FromSeconds(10)));
         ExpectCheck("raft-live", process => !Store.Overdue.Any(one => one.Job.Process == process && one.IsSupervised), withinSeconds: 16);
 
@@ -187,7 +187,7 @@ internal sealed class Shop
         if (hasParts) AddParts(hasMain);
         if (Random.NextBool(0.55)) Cleaner.AddTo(this);
 
-        Swarm.With([.. troubles.Select(Themes.Choose(this))]);
+        Swarm.With([.. faults.Select(Themes.Choose(this))]);
         Swarm.WithNodes(NodeCount, RegisterProcess);
         if (hasParts) Swarm.WithClients(Choose(1, 2, 2, 3), RegisterProcess);
         if (BecomesIdle) Swarm.WithIdleEnd(() => IsIdle = true);

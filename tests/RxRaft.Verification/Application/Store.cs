@@ -5,7 +5,7 @@ using System.Threading.Tasks;
 
 namespace RxRaft.Verification.Application;
 
-/// <summary>The database outside the cluster. It knows which work really runs, checks its tokens, and can make it sick.</summary>
+/// <summary>The database outside the cluster. It knows which work really runs, checks its tokens, and can make it unhealthy.</summary>
 internal sealed class Store(Shop shop)
 {
     /// <summary>What the guides allow for work that has lost its lease: 5 % of the lifetime.</summary>
@@ -17,30 +17,30 @@ internal sealed class Store(Shop shop)
     private readonly Dictionary<string, TimeSpan> writtenAt = [];
     private readonly bool timesOut = shop.Random.NextBool(0.3), failsInCleanup = shop.Random.NextBool(0.2);
     private readonly List<Work> running = [];
-    private readonly List<(Sickness Kind, SwarmProcess? Process, string? Resource)> sicknesses = [];
-    private TimeSpan? curedAt;
+    private readonly List<(WorkFault Kind, SwarmProcess? Process, string? Resource)> workFaults = [];
+    private TimeSpan? repairedAt;
 
     public IEnumerable<Work> Running => running.Where(work => work.Job.IsAlive);
 
     /// <summary>The work that still runs although its token is cancelled.</summary>
     public IEnumerable<Work> Overdue => Running.Where(work => work.HasOverrun);
 
-    /// <summary>Whether work is sick, or may still be in its pause before a restart.</summary>
-    public bool WasSick => sicknesses is not [] || Swarm.Now - curedAt < TimeSpan.FromSeconds(12);
+    /// <summary>Whether work is unhealthy, or may still be in its backoff.</summary>
+    public bool WasFaulty => workFaults is not [] || Swarm.Now - repairedAt < TimeSpan.FromSeconds(12);
 
     private Swarm Swarm => shop.Swarm;
 
-    /// <summary>Adds the troubles of the whole store, and those of the work in one process.</summary>
-    public void AddTroubles()
+    /// <summary>Adds the faults of the whole store, and those of the work in one process.</summary>
+    public void AddFaults()
     {
-        shop.Add(Create("store is down", Sickness.Throws, _ => (null, null)) with { Weight = 2 });
-        foreach (var kind in Enum.GetValues<Sickness>())
+        shop.Add(Create("store is down", WorkFault.Throws, _ => (null, null)) with { Weight = 2 });
+        foreach (var kind in Enum.GetValues<WorkFault>())
             shop.Add(Create($"{Describe(kind)} in a process", kind, incident => (incident.Process, null)) with { Targets = _ => true });
     }
 
-    public void AddTroubles(IReadOnlyList<string> partitions)
+    public void AddFaults(IReadOnlyList<string> partitions)
     {
-        foreach (var kind in Enum.GetValues<Sickness>())
+        foreach (var kind in Enum.GetValues<WorkFault>())
             shop.Add(Create($"{Describe(kind)} on a partition", kind, ChoosePartition) with { Weight = 3 });
 
         (SwarmProcess?, string?) ChoosePartition(Incident incident)
@@ -54,18 +54,18 @@ internal sealed class Store(Shop shop)
 
     /// <summary>False if the work fails in every process, or if it cannot move because it does not end.</summary>
     public bool CanBeServed(string resource) =>
-        !Has(Sickness.Throws, process: null, resource) && !Has(Sickness.Hangs, process: null, resource)
+        !Has(WorkFault.Throws, process: null, resource) && !Has(WorkFault.Hangs, process: null, resource)
         && !Running.Any(work => work.Resource == resource && work.IsStuck);
 
     /// <summary>Whether work hangs although its token is not cancelled. RxRaft cannot know of that.</summary>
     public bool HangsUnnoticed(string resource) =>
         Running.Any(work => work.Resource == resource && work.IsStuck && !work.Stop.IsCancellationRequested);
 
-    /// <param name="process">Null to find only a sickness that affects every process.</param>
-    public bool Has(Sickness kind, SwarmProcess? process, string resource) => sicknesses.Exists(sickness =>
-        sickness.Kind == kind && (sickness.Process ?? process) == process && (sickness.Resource ?? resource) == resource);
+    /// <param name="process">Null to find only a fault that affects every process.</param>
+    public bool Has(WorkFault kind, SwarmProcess? process, string resource) => workFaults.Exists(fault =>
+        fault.Kind == kind && (fault.Process ?? process) == process && (fault.Resource ?? resource) == resource);
 
-    /// <summary>Writes once a second until the work is stopped, unless it is sick.</summary>
+    /// <summary>Writes once a second until the work is stopped, unless it is unhealthy.</summary>
     /// <exception cref="StoreException">The store refuses this work.</exception>
     public async Task RunAsync(Work work, double maxStopSeconds = MaxStopSeconds)
     {
@@ -74,8 +74,8 @@ internal sealed class Store(Shop shop)
         using var ownership = Begin(work);
         for (var writes = 0; writes < work.Writes;)
         {
-            var hangs = Has(Sickness.Hangs, work.Job.Process, work.Resource);
-            work.IsStuck = hangs || Has(Sickness.IgnoresToken, work.Job.Process, work.Resource);
+            var hangs = Has(WorkFault.Hangs, work.Job.Process, work.Resource);
+            work.IsStuck = hangs || Has(WorkFault.IgnoresToken, work.Job.Process, work.Resource);
             if (work.Stop.IsCancellationRequested && !work.IsStuck) break;
 
             if (!hangs) Write(work);
@@ -116,21 +116,21 @@ internal sealed class Store(Shop shop)
     /// <exception cref="StoreException">The store refuses this work.</exception>
     public void Write(Work work)
     {
-        if (Has(Sickness.Throws, work.Job.Process, work.Resource)) throw timesOut ? new StoreTimeoutException() : new StoreException();
+        if (Has(WorkFault.Throws, work.Job.Process, work.Resource)) throw timesOut ? new StoreTimeoutException() : new StoreException();
 
         if (work.Token == latest[work.Resource].Token) writtenAt[work.Resource] = Swarm.Now;
         else Swarm.Assert("work ends before it starts elsewhere", IsExcused(work), $"{work} still writes");
     }
 
-    private static string Describe(Sickness kind) =>
-        kind == Sickness.Throws ? "work throws" : kind == Sickness.Hangs ? "work hangs" : "work ignores its token";
+    private static string Describe(WorkFault kind) =>
+        kind == WorkFault.Throws ? "work throws" : kind == WorkFault.Hangs ? "work hangs" : "work ignores its token";
 
-    private Trouble Create(string name, Sickness kind, Func<Incident, (SwarmProcess?, string?)> choose) => new(name, incident =>
+    private Fault Create(string name, WorkFault kind, Func<Incident, (SwarmProcess?, string?)> choose) => new(name, incident =>
     {
         var (process, resource) = choose(incident);
-        sicknesses.Add((kind, process, resource));
-        incident.OnEnd(() => sicknesses.Remove((kind, process, resource)));
-        incident.OnEnd(() => curedAt = Swarm.Now);
+        workFaults.Add((kind, process, resource));
+        incident.OnEnd(() => workFaults.Remove((kind, process, resource)));
+        incident.OnEnd(() => repairedAt = Swarm.Now);
     })
     {
         CanLast = true,
@@ -142,11 +142,11 @@ internal sealed class Store(Shop shop)
         work.HasOverrun || (work.IsStuck && work.Stop.IsCancellationRequested) || WasPaused(work.Job.Process);
 
     /// <remarks>A simulated suspend of 3 s also delays the timers of leases by that time.</remarks>
-    public bool WasPaused(SwarmProcess process) => Was(Troubles.Pause, process, 0.1) || Was(Troubles.Suspend, process, 6.1);
+    public bool WasPaused(SwarmProcess process) => Was(Faults.Pause, process, 0.1) || Was(Faults.Suspend, process, 6.1);
 
-    private bool Was(Trouble trouble, SwarmProcess process, double secondsAgo) => shop
+    private bool Was(Fault fault, SwarmProcess process, double secondsAgo) => shop
         .FindRecent(TimeSpan.FromSeconds(secondsAgo + MaxStopSeconds))
-        .Any(incident => incident.Trouble == trouble && incident.Process == process);
+        .Any(incident => incident.Fault == fault && incident.Process == process);
 }
 
 /// <summary>One run of work under a lease: on a partition, with a lock, or at the leader.</summary>
@@ -175,7 +175,7 @@ internal sealed class Work(Job job, string resource, long token, CancellationTok
     public override string ToString() => $"the work of {job.Process} on {resource} with token {token}";
 }
 
-internal enum Sickness { Throws, Hangs, IgnoresToken }
+internal enum WorkFault { Throws, Hangs, IgnoresToken }
 
 internal sealed class StoreException() : Exception("The store does not answer");
 

@@ -18,7 +18,7 @@ internal sealed class Subscriptions(Shop shop, Acknowledgements counts, Func<Swa
     /// <summary>The guides let a subscription fail if its data or session is lost, its node stops applying, or a part is held.</summary>
     private bool MayFail => shop.DataLossCount > 0 || shop.HasSmallLimits
         || shop.Release is Release.FirstStateMachine or Release.MainBesideParts
-        || shop.Swarm.Incidents.Any(one => one.Trouble.Name == FragileNode.MemoryShortage || one.Trouble == Troubles.DamagedSnapshot);
+        || shop.Swarm.Incidents.Any(one => one.Fault.Name == FragileNode.MemoryShortage || one.Fault == Faults.DamagedSnapshot);
 
     public static void AddTo(Shop shop, Acknowledgements counts, Func<SwarmProcess, bool> hasBook) =>
         new Subscriptions(shop, counts, hasBook).AddRules();
@@ -42,14 +42,14 @@ internal sealed class Subscriptions(Shop shop, Acknowledgements counts, Func<Swa
             await Task.WhenAny(subscription);
             var cause = subscription.Exception?.InnerException?.Message ?? "it has completed";
             var isExcused = end.IsCancellationRequested || job.IsStopping || MayFail || IsRemoval(cause);
-            shop.Swarm.Assert($"{name} outlast troubles", isExcused, $"{job}: {cause}");
+            shop.Swarm.Assert($"{name} outlast faults", isExcused, $"{job}: {cause}");
             await subscription;
         }
     }
 
     /// <summary>The operator removes a node that still runs, for good or to add it again.</summary>
     private bool IsRemoval(string cause) => cause.Contains("no longer a member", StringComparison.Ordinal) && shop.FindRecent(TimeSpan.Zero)
-        .Any(one => one.Trouble == Troubles.MemberChange || one.Trouble == Troubles.LostDisk || one.Trouble == Troubles.DamagedLog);
+        .Any(one => one.Fault == Faults.MemberChange || one.Fault == Faults.LostDisk || one.Fault == Faults.DamagedLog);
 
     private Task ImportAsync(Job job, CancellationToken end)
     {

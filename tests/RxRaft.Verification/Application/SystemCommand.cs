@@ -7,8 +7,8 @@ namespace RxRaft.Verification.Application;
 internal static class SystemCommand
 {
     private const string Description = """
-        Runs a whole application under troubles of machines, of its own code and of its operator, in virtual time.
-        Judges safety, progress, and the honesty of alarms and health checks. A single seed also prints the stories of its failures.
+        Runs a whole application under faults of machines, of its own code and of its operator, in virtual time.
+        Checks safety, liveness, and monitoring. A single seed also prints the traces of its failures.
         Exit codes: 0 no failure, 1 a failure, with its seed, 2 invalid arguments.
         """;
 
@@ -19,7 +19,7 @@ internal static class SystemCommand
         CommandOptions.CreateNumber("--threads N", "Seeds that run at once (default: one for each core).", 1, 1_024);
 
     private static readonly Cli.Option<bool> StopsEarly = CommandOptions.CreateFlag("--first", "Stop at the first failure.");
-    private static readonly Cli.Option<bool> Explains = CommandOptions.CreateFlag("--shrink", "Print the story of each failure.");
+    private static readonly Cli.Option<bool> Explains = CommandOptions.CreateFlag("--shrink", "Print the trace of each failure.");
     private static readonly Cli.Option<bool> Traces = CommandOptions.CreateFlag("--trace", "Print all events of one seed.");
 
     public static Cli.Command Create()
@@ -33,12 +33,12 @@ internal static class SystemCommand
     {
         var seeds = input.Find(Seeds).IfNone(new SeedRange(1, 100));
         var output = TextWriter.Synchronized(input.InvocationConfiguration.Output);
-        Action<string>? trace = input.GetValue(Traces) ? output.WriteLine : null;
-        if (trace is not null && seeds.Count > 1)
+        Action<string>? log = input.GetValue(Traces) ? output.WriteLine : null;
+        if (log is not null && seeds.Count > 1)
             return CommandLine.Reject("--trace needs a single seed, such as --seeds 42", input.InvocationConfiguration.Error);
 
         var stopsEarly = input.GetValue(StopsEarly);
-        var explains = input.GetValue(Explains) || (seeds.Count == 1 && trace is null);
+        var explains = input.GetValue(Explains) || (seeds.Count == 1 && log is null);
         var report = new SystemReport();
         var hasFailed = false;
         var wanted = seeds.Seeds.TakeWhile(_ => !(stopsEarly && hasFailed));
@@ -48,10 +48,10 @@ internal static class SystemCommand
 
         void RunSeed(ulong seed)
         {
-            var result = Swarm.Evaluate(seed, Shop.Configure, trace);
+            var result = Swarm.Evaluate(seed, Shop.Configure, log);
 
-            // Later failures of a judge mostly follow from its first one.
-            var failures = result.Failures.DistinctBy(failure => failure.Judge).ToList();
+            // Later failures of a checker mostly follow from its first one.
+            var failures = result.Failures.DistinctBy(failure => failure.Kind).ToList();
             lock (report)
             {
                 report.Add(seed, result, failures);

@@ -11,7 +11,7 @@ internal sealed class SystemReport
     private const int SeedsPerProgressLine = 100;
 
     private readonly Stopwatch watch = Stopwatch.StartNew();
-    private readonly List<string> troubles = [];
+    private readonly List<string> faults = [];
     private readonly List<AlarmKind> alarms = [];
     private readonly List<(string Kind, ulong Seed)> failures = [];
     private TimeSpan virtualTime;
@@ -22,9 +22,9 @@ internal sealed class SystemReport
         seedCount++;
         virtualTime += result.Duration;
         hash += Randomness.Combine(seed, (ulong)result.EffectCount, (ulong)result.Duration.Ticks);     // a sum has no order
-        troubles.AddRange(result.Troubles);
+        faults.AddRange(result.Faults);
         alarms.AddRange(result.Alarms);
-        failures.AddRange(firstFailures.Select(failure => ($"{failure.Judge}, {failure.Rule}", seed)));
+        failures.AddRange(firstFailures.Select(failure => ($"{failure.Kind}, {failure.Rule}", seed)));
     }
 
     /// <summary>Writes a line now and then, because thousands of seeds take hours.</summary>
@@ -36,7 +36,7 @@ internal sealed class SystemReport
 
     public void Write(TextWriter output)
     {
-        WriteTable("Troubles", troubles.CountBy(name => name).Select(trouble => (trouble.Key, trouble.Value)));
+        WriteTable("Faults", faults.CountBy(name => name).Select(fault => (fault.Key, fault.Value)));
         WriteTable("Alarms", Enum.GetValues<AlarmKind>().Select(kind => ($"{kind}", alarms.Count(raised => raised == kind))));
         WriteTable("Failures by kind", failures.GroupBy(failure => failure.Kind, failure => failure.Seed)
             .Select(seeds => ($"{seeds.Key} (first seeds: {string.Join(", ", seeds.Order().Take(3))})", seeds.Count())));

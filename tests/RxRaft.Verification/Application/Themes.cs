@@ -2,10 +2,10 @@ using System.Linq;
 
 namespace RxRaft.Verification.Application;
 
-/// <summary>Troubles that have most to find together. Among sixty kinds, chance alone would seldom combine two given ones.</summary>
+/// <summary>Faults that have most to find together. Among sixty kinds, chance alone would seldom combine two given ones.</summary>
 internal static class Themes
 {
-    /// <summary>Each has parts of the names of its troubles.</summary>
+    /// <summary>Each has parts of the names of its faults.</summary>
     private static readonly string[][] All =
     [
         ["stop", "kill", "crash", "isolation", "network partition"],
@@ -18,10 +18,10 @@ internal static class Themes
         ["slow disk", "burst", "one-way cut", "slow handshakes", "lost disk"],
     ];
 
-    /// <summary>Returns a function that gives the troubles of one theme, or of none, a high weight.</summary>
-    public static Func<Trouble, Trouble> Choose(Shop shop)
+    /// <summary>Returns a function that gives the faults of one theme, or of none, a high weight.</summary>
+    public static Func<Fault, Fault> Choose(Shop shop)
     {
         var theme = shop.Random.NextBool(0.6) ? shop.Choose<string[]>(All) : [];
-        return trouble => theme.Any(trouble.Name.Contains) ? trouble with { Weight = 25 } : trouble;
+        return fault => theme.Any(fault.Name.Contains) ? fault with { Weight = 25 } : fault;
     }
 }

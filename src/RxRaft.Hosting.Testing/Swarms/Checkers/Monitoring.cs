@@ -5,7 +5,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace RxRaft.Testing;
 
 /// <summary>What an operator sees: the alarms of all nodes, and the health checks of all processes.</summary>
-/// <remarks>Health checks use the thread pool, which is slow to simulate. So they run only while a judge polls.</remarks>
+/// <remarks>Health checks use the thread pool, which is slow to simulate. So they run only while a checker polls.</remarks>
 internal sealed class Monitoring(Site site)
 {
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(3), MaxAge = 2 * ProbeInterval;

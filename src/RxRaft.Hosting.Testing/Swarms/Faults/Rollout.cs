@@ -9,7 +9,7 @@ internal sealed class Rollout(SwarmRun run)
     private const int Limit = 1;
 
     /// <summary>For how long the operator watches a release before the next step.</summary>
-    private static readonly TimeSpan TrialTime = TimeSpan.FromSeconds(8);
+    private static readonly TimeSpan BakeTime = TimeSpan.FromSeconds(8);
 
     /// <summary>Whether any process has ever got the next release.</summary>
     public bool HasBegun { get; private set; }
@@ -35,19 +35,19 @@ internal sealed class Rollout(SwarmRun run)
         run.Operator.RequireStatus("see the held upgrade", status => status.UpgradeDescription is not null || !HasLowerLevel(status));
         if (incident.Random.NextBool(0.4))
         {
-            run.Story.Add("the operator restarts the nodes without the limit of the feature level");
+            run.Trace.Add("the operator restarts the nodes without the limit of the feature level");
             Roll(Site.Members, node => node.FeatureLevelLimit = null);
             run.Operator.RequireStatus(
                 "see the levels rise", status => !HasLowerLevel(status) || Site.HasFeatureLevelLimit, unless: FailsAsExpected);
         }
 
-        run.Story.Add("the operator finishes the upgrade");
+        run.Trace.Add("the operator finishes the upgrade");
         run.Operator.Require("finish the upgrade", operations => operations.FinishUpgradeAsync(), unless: FailsAsExpected);
 
         // A later recovery may go back to the old level, and must not be held there.
         foreach (var node in Site.Members) node.FeatureLevelLimit = null;
 
-        bool FailsAsExpected() => incident.Trouble.Alarms.Contains(AlarmKind.UpgradeFailed) && HasFailed;
+        bool FailsAsExpected() => incident.Fault.Alarms.Contains(AlarmKind.UpgradeFailed) && HasFailed;
     }
 
     public void RollBack(Incident incident, bool holdsLevel)
@@ -60,7 +60,7 @@ internal sealed class Rollout(SwarmRun run)
         if (incident.Random.NextBool(0.5)) return;
 
         // A second attempt comes days later, and the nodes have compacted their logs by then.
-        run.Story.Add("all nodes take a snapshot");
+        run.Trace.Add("all nodes take a snapshot");
         run.Operator.TakeSnapshots();
         Upgrade(incident);
     }
@@ -69,13 +69,13 @@ internal sealed class Rollout(SwarmRun run)
     public void Deploy(bool isNext, int? limit = null)
     {
         HasBegun = true;
-        run.Story.Add($"the operator deploys the {(isNext ? "next" : "first")} release{(limit is null ? "" : ", and holds the levels")}");
+        run.Trace.Add($"the operator deploys the {(isNext ? "next" : "first")} release{(limit is null ? "" : ", and holds the levels")}");
         Roll([.. Site.Deployed.OrderBy(process => process.IsNode != isNext)], process =>
         {
             process.HasNextRelease = isNext;
             process.FeatureLevelLimit = limit;
         });
-        run.Wait(TrialTime);
+        run.Wait(BakeTime);
     }
 
     private void Roll(List<SwarmProcess> processes, Action<SwarmProcess> change)

@@ -5,14 +5,14 @@ using RxRaft.Hosting;
 
 namespace RxRaft.Testing;
 
-/// <summary>Compares readiness, status and <c>can-stop</c> with the <see cref="ClusterTruth"/>, when the troubles stay the same.</summary>
-internal sealed class StatusJudge(SwarmRun run)
+/// <summary>Compares readiness, status and <c>can-stop</c> with the <see cref="ClusterTruth"/>, when the faults stay the same.</summary>
+internal sealed class StatusChecker(SwarmRun run)
 {
     /// <summary>One wrong answer may come from a change of the leader. A rule is broken only by this many in a row.</summary>
     private const int Attempts = 5;
 
     private static readonly TimeSpan SettlingTime = TimeSpan.FromSeconds(7);
-    private static readonly TimeSpan RoundInterval = TimeSpan.FromSeconds(55), RetryPause = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan RoundInterval = TimeSpan.FromSeconds(55), RetryDelay = TimeSpan.FromSeconds(2);
 
     private readonly ClusterTruth truth = new(run.Site);
     private TimeSpan? lastRound;
@@ -47,8 +47,8 @@ internal sealed class StatusJudge(SwarmRun run)
         {
             for (var attempt = 1; await findMistake(services) is { } mistake && run.Schedule.ChangedAt == changedAt; attempt++)
             {
-                if (attempt == Attempts) run.Story.Fail(SwarmJudge.Honesty, rule, $"{process} {mistake}");
-                await Task.Delay(RetryPause, services.GetRequiredService<TimeProvider>());
+                if (attempt == Attempts) run.Trace.Fail(RuleKind.Monitoring, rule, $"{process} {mistake}");
+                await Task.Delay(RetryDelay, services.GetRequiredService<TimeProvider>());
             }
         });
     }
@@ -84,7 +84,7 @@ internal sealed class StatusJudge(SwarmRun run)
     {
         if (status.FailureTolerance is not { } tolerance) return truth.MustServe ? "knows no leader" : null;
 
-        var ignoresCut = tolerance > 0 && tolerance == truth.MaxTolerance && Site.Members.Exists(node => node.Has(Troubles.OneWayCut));
+        var ignoresCut = tolerance > 0 && tolerance == truth.MaxTolerance && Site.Members.Exists(node => node.Has(Faults.OneWayCut));
         if (!IsRight(tolerance) || ignoresCut) return $"says: {status.ToleranceDescription}";
 
         var mayUpgrade = run.Rollout.HasBegun || Rollout.HasLowerLevel(status) || Site.HasFeatureLevelLimit;

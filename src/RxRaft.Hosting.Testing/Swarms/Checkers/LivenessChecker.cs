@@ -1,7 +1,7 @@
 namespace RxRaft.Testing;
 
 /// <summary>Checks that the work gets done. It sees processes, answers and disks, and asks RxRaft nothing.</summary>
-internal sealed class ProgressJudge
+internal sealed class LivenessChecker
 {
     private const string UptimeRule = "healthy processes keep running";
 
@@ -25,7 +25,7 @@ internal sealed class ProgressJudge
     private readonly SwarmRun run;
     private readonly List<(Rule Rule, TimeSpan Limit)> goals;
 
-    public ProgressJudge(SwarmRun run)
+    public LivenessChecker(SwarmRun run)
     {
         this.run = run;
         goals =
@@ -45,18 +45,18 @@ internal sealed class ProgressJudge
         if (run.WaitUntil(() => Site.Leader is not null && Site.Deployed.All(process => process.IsServing), StartLimit)) return;
 
         var waiting = Site.Deployed.Find(process => process.LastExit is not null) ?? Site.Deployed.Find(process => !process.IsServing);
-        run.Abort(SwarmJudge.Progress, "the application starts", waiting is null ? "there is no leader" : DescribeDowntime(waiting));
+        run.Abort(RuleKind.Liveness, "the application starts", waiting is null ? "there is no leader" : DescribeDowntime(waiting));
     }
 
-    /// <param name="start">When the troubles were healed.</param>
+    /// <param name="start">When the faults were healed.</param>
     /// <returns>Whether each rule has failed, or has held at <paramref name="end"/> or later.</returns>
     public bool Check(TimeSpan start, TimeSpan end)
     {
         var isDecided = true;
-        foreach (var (rule, limit) in goals.Where(goal => run.Story.Find(goal.Rule.Name) is null))
+        foreach (var (rule, limit) in goals.Where(goal => run.Trace.Find(goal.Rule.Name) is null))
         {
             if (rule.MeasureBreach(run, start) > limit)
-                run.Story.Fail(SwarmJudge.Progress, rule.Name, $"it was false for {Story.Format(limit)}. {rule.Describe()}".TrimEnd());
+                run.Trace.Fail(RuleKind.Liveness, rule.Name, $"it was false for {RunTrace.Format(limit)}. {rule.Describe()}".TrimEnd());
             isDecided &= rule.HeldAt >= end;
         }
         return isDecided;
@@ -66,7 +66,7 @@ internal sealed class ProgressJudge
     {
         if (Site.Swarm.Definition.StopWork is not { } stopWork) return;
 
-        run.Story.Add("the application becomes idle");
+        run.Trace.Add("the application becomes idle");
         Site.Callers.Clear();
         stopWork();
         var first = CountEntries();
@@ -75,7 +75,7 @@ internal sealed class ProgressJudge
             var before = CountEntries();
             if (!run.WaitUntil(() => CountEntries() != before, IdleTime)) return;
         }
-        run.Story.Fail(SwarmJudge.Progress, "an idle log stops growing", $"it has got {CountEntries() - first} entries");
+        run.Trace.Fail(RuleKind.Liveness, "an idle log stops growing", $"it has got {CountEntries() - first} entries");
     }
 
     private static Rule CreateUptimeRule(SwarmProcess process) => new(

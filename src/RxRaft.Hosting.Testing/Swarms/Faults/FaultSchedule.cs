@@ -2,23 +2,23 @@ using RxRaft.Protocol;
 
 namespace RxRaft.Testing;
 
-/// <summary>Begins and ends the troubles of a run.</summary>
-internal sealed class TroubleSchedule(SwarmRun run, List<PlannedTrouble> plan)
+/// <summary>Begins and ends the faults of a run.</summary>
+internal sealed class FaultSchedule(SwarmRun run, List<PlannedFault> plan)
 {
     private static readonly TimeSpan MinLength = TimeSpan.FromMinutes(1), NoLimit = TimeSpan.FromDays(1);
 
-    private readonly Queue<PlannedTrouble> faults =
-        new(plan.Where(planned => planned is { Phase: TroublePhase.Main, Trouble.IsProcedure: false }));
+    private readonly Queue<PlannedFault> faults =
+        new(plan.Where(planned => planned is { Phase: FaultPhase.Main, Fault.IsProcedure: false }));
     private TimeSpan? start;
     private TimeSpan? operatorIdleSince = TimeSpan.Zero;
 
-    public IReadOnlyList<PlannedTrouble> Plan => plan;
+    public IReadOnlyList<PlannedFault> Plan => plan;
 
-    /// <summary>The time until no machine suffers from a trouble that has ended. Zero or negative if none does.</summary>
+    /// <summary>The time until no machine suffers from a fault that has ended. Zero or negative if none does.</summary>
     public TimeSpan RemainingAftermath =>
         Site.Incidents.Except(Active).Select(ended => ended.OverAt - run.Now).DefaultIfEmpty().Max();
 
-    /// <summary>When a trouble or the operator has last changed something. In the future during an aftermath.</summary>
+    /// <summary>When a fault or the operator has last changed something. In the future during an aftermath.</summary>
     public TimeSpan ChangedAt => Site.Incidents.Aggregate(
         operatorIdleSince ?? run.Now, (last, incident) => Durations.Max(last, incident.IsActive ? incident.StartedAt : incident.OverAt));
 
@@ -29,28 +29,28 @@ internal sealed class TroubleSchedule(SwarmRun run, List<PlannedTrouble> plan)
 
     private List<Incident> Active => Site.Incidents.FindAll(incident => incident.IsActive);
 
-    /// <summary>Advances the time until all troubles have begun, and only those that last are left.</summary>
+    /// <summary>Advances the time until all faults have begun, and only those that last are left.</summary>
     public void Play()
     {
         start = run.Now;
-        PlayExtras(TroublePhase.First);
-        foreach (var procedure in plan.Where(planned => planned is { Phase: TroublePhase.Main, Trouble.IsProcedure: true }))
+        PlayExtras(FaultPhase.First);
+        foreach (var procedure in plan.Where(planned => planned is { Phase: FaultPhase.Main, Fault.IsProcedure: true }))
         {
             run.WaitUntil(() => HasCome(procedure.At), NoLimit);
             Perform(procedure);
         }
         run.WaitUntil(() => HasCome(MinLength) && faults.Count == 0 && HaveShortOnesEnded(), NoLimit);
-        EndAll(incident => incident.Trouble == Troubles.Ambush);
-        PlayExtras(TroublePhase.Last);
+        EndAll(incident => incident.Fault == Faults.TargetedAtRaft);
+        PlayExtras(FaultPhase.Last);
     }
 
-    /// <returns>Whether the plan has any such troubles.</returns>
-    public bool PlayExtras(TroublePhase phase)
+    /// <returns>Whether the plan has any such faults.</returns>
+    public bool PlayExtras(FaultPhase phase)
     {
         var extras = plan.FindAll(planned => planned.Phase == phase);
         foreach (var planned in extras)
         {
-            if (planned.Trouble.IsProcedure) Perform(planned);
+            if (planned.Fault.IsProcedure) Perform(planned);
             else Begin(planned);
             run.WaitUntil(HaveShortOnesEnded, NoLimit);
             run.Wait(RemainingAftermath);
@@ -60,12 +60,12 @@ internal sealed class TroubleSchedule(SwarmRun run, List<PlannedTrouble> plan)
 
     /// <summary>Begins a short fault that the plan does not have.</summary>
     /// <param name="cause">The incident that has decided so.</param>
-    public void Strike(Incident cause, Trouble trouble, SwarmProcess target, TimeSpan duration)
+    public void Strike(Incident cause, Fault fault, SwarmProcess target, TimeSpan duration)
     {
-        if (!IsSuspended) Begin(cause.Plan with { Trouble = trouble with { Targets = process => process == target }, Duration = duration });
+        if (!IsSuspended) Begin(cause.Plan with { Fault = fault with { Targets = process => process == target }, Duration = duration });
     }
 
-    /// <summary>Lets the operator work. Meanwhile the troubles alone do not say what the status must be.</summary>
+    /// <summary>Lets the operator work. Meanwhile the faults alone do not say what the status must be.</summary>
     public void Operate(Action work)
     {
         operatorIdleSince = null;
@@ -83,9 +83,9 @@ internal sealed class TroubleSchedule(SwarmRun run, List<PlannedTrouble> plan)
         while (!IsSuspended && faults.TryPeek(out var next) && HasCome(next.At)) Begin(faults.Dequeue());
     }
 
-    /// <summary>Heals a majority of the nodes, and one client of each group. Keeps the troubles that allow this, oldest first.</summary>
+    /// <summary>Heals a majority of the nodes, and one client of each group. Keeps the faults that allow this, oldest first.</summary>
     /// <returns>Whether any are left.</returns>
-    /// <remarks>As in the liveness mode of TigerBeetle's simulator: healing all would hide work that waits for a sick process.</remarks>
+    /// <remarks>As in the liveness mode of TigerBeetle's simulator: healing all would hide work that waits for an unhealthy process.</remarks>
     public bool HealMajority()
     {
         List<Incident> kept = [];
@@ -94,7 +94,7 @@ internal sealed class TroubleSchedule(SwarmRun run, List<PlannedTrouble> plan)
             if (LeavesEnoughHealthy([.. kept, incident])) kept.Add(incident);
             else incident.End();
         }
-        run.Story.Add(kept is [] ? "progress is judged from now on" : $"progress is judged from now on, with {string.Join(", ", kept)}");
+        run.Trace.Add(kept is [] ? "liveness is checked from now on" : $"liveness is checked from now on, with {string.Join(", ", kept)}");
         return kept is not [];
     }
 
@@ -113,41 +113,41 @@ internal sealed class TroubleSchedule(SwarmRun run, List<PlannedTrouble> plan)
 
     private bool LeavesEnoughHealthy(List<Incident> incidents)
     {
-        var sickVoters = Site.Members.Count(node => incidents.Exists(incident => incident.Target == node));
+        var unhealthyVoters = Site.Members.Count(node => incidents.Exists(incident => incident.Target == node));
         var healthy = Site.Deployed.FindAll(process => !incidents.Exists(incident => incident.Affects(process)));
-        return 2 * sickVoters < Site.Members.Count && Site.Deployed.All(process => healthy.Exists(other => other.Group == process.Group));
+        return 2 * unhealthyVoters < Site.Members.Count && Site.Deployed.All(process => healthy.Exists(other => other.Group == process.Group));
     }
 
-    private void Perform(PlannedTrouble procedure)
+    private void Perform(PlannedFault procedure)
     {
         var incident = new Incident(run, procedure, target: null, new(procedure.Seed));
         Site.Incidents.Add(incident);
-        run.Story.Add($"{incident}");
-        Operate(() => procedure.Trouble.Begin(incident));
+        run.Trace.Add($"{incident}");
+        Operate(() => procedure.Fault.Begin(incident));
         incident.End();
         IsSuspended = false;
     }
 
-    private void Begin(PlannedTrouble planned)
+    private void Begin(PlannedFault planned)
     {
         var random = new SeededRandom(planned.Seed);
         var target = ChooseTarget(planned, random.Fork());
-        if (target is null && planned.Trouble.Targets is not null) return;
+        if (target is null && planned.Fault.Targets is not null) return;
 
         // The end of the first would also undo the second.
-        if (Active.Exists(other => other.Trouble == planned.Trouble && other.Target == target)) return;
+        if (Active.Exists(other => other.Fault == planned.Fault && other.Target == target)) return;
 
         var role = target is not null && target == Site.Leader ? ", the leader" : "";
         var incident = new Incident(run, planned, target, random);
         Site.Incidents.Add(incident);
-        planned.Trouble.Begin(incident);
-        run.Story.Add(incident.Detail == "" ? $"{incident}{role}" : $"{incident}{role}: {incident.Detail}");
+        planned.Fault.Begin(incident);
+        run.Trace.Add(incident.Detail == "" ? $"{incident}{role}" : $"{incident}{role}: {incident.Detail}");
     }
 
-    /// <remarks>Each process gets a random rank, so that the choice seldom changes when other troubles are left out.</remarks>
-    private SwarmProcess? ChooseTarget(PlannedTrouble planned, SeededRandom random)
+    /// <remarks>Each process gets a random rank, so that the choice seldom changes when other faults are left out.</remarks>
+    private SwarmProcess? ChooseTarget(PlannedFault planned, SeededRandom random)
     {
-        if (planned.Trouble.Targets is not { } isTarget) return null;
+        if (planned.Fault.Targets is not { } isTarget) return null;
 
         var preferred = random.NextBool(planned.LeaderProbability) ? Site.Leader : null;
         var ranked = Site.Processes.OrderBy(process => (process != preferred, random.NextUInt64())).ToList();

@@ -3,7 +3,7 @@ using RxRaft.Protocol;
 namespace RxRaft.Testing;
 
 /// <summary>What has happened in a run, and which rules it has broken.</summary>
-internal sealed class Story(Func<TimeSpan> getNow, Action<string>? trace)
+internal sealed class RunTrace(Func<TimeSpan> getNow, Action<string>? log)
 {
     /// <summary>A long series of details is cut to this many: half from its start, and half from its end.</summary>
     private const int MaxDetailsInRow = 6;
@@ -24,18 +24,18 @@ internal sealed class Story(Func<TimeSpan> getNow, Action<string>? trace)
     /// <summary>Adds a reaction of the cluster or the application.</summary>
     public void AddDetail(string text) => Add(text, isDetail: true);
 
-    public void Fail(SwarmJudge judge, string rule, string detail)
+    public void Fail(RuleKind kind, string rule, string detail)
     {
         if (Find(rule) is not null) return;
 
-        Failures.Add(new(judge, rule, getNow(), detail));
+        Failures.Add(new(kind, rule, getNow(), detail));
         Add(detail == "" ? $"\"{rule}\" is broken" : $"\"{rule}\" is broken: {detail}");
     }
 
     public SwarmFailure? Find(string? rule) => Failures.Find(failure => failure.Rule == rule);
 
     /// <summary>Returns the lines up to the failure of a rule.</summary>
-    public string Tell(string rule)
+    public string Describe(string rule)
     {
         var end = Find(rule)!.At;
         List<string> told = [];
@@ -63,7 +63,7 @@ internal sealed class Story(Func<TimeSpan> getNow, Action<string>? trace)
     private void Add(string text, bool isDetail)
     {
         lines.Add(new(getNow(), text, isDetail));
-        trace?.Invoke($"{Transcript.FormatTime(getNow()),14}  ==  {text}");
+        log?.Invoke($"{Transcript.FormatTime(getNow()),14}  ==  {text}");
     }
 
     private sealed record Line(TimeSpan At, string Text, bool IsDetail)

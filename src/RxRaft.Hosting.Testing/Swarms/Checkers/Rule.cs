@@ -29,11 +29,11 @@ internal sealed class Rule
         }
         catch (Exception failure)
         {
-            return $"Its description throws {Story.Format(failure)}";
+            return $"Its description throws {RunTrace.Format(failure)}";
         }
     }
 
-    /// <summary>Evaluates the condition. An exception, such as that of an assertion, ends the run with a story.</summary>
+    /// <summary>Evaluates the condition. An exception, such as that of an assertion, ends the run with a trace.</summary>
     public bool Holds(SwarmRun run)
     {
         try
@@ -42,7 +42,7 @@ internal sealed class Rule
         }
         catch (Exception failure)
         {
-            run.Abort(SwarmJudge.Safety, Name, $"its condition throws {failure}");
+            run.Abort(RuleKind.Safety, Name, $"its condition throws {failure}");
         }
         HeldAt = run.Now;
         return true;

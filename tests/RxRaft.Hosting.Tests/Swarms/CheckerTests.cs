@@ -11,75 +11,75 @@ using static RxRaft.Hosting.Swarms.CounterSwarm;
 
 namespace RxRaft.Hosting.Swarms;
 
-/// <summary>Each rule of the judges can fail.</summary>
-public sealed class JudgeTests
+/// <summary>Each rule of the checkers can fail.</summary>
+public sealed class CheckerTests
 {
-    private static readonly Trouble Leak = MakeLasting(new("leak", _ => { }));
+    private static readonly Fault Leak = MakeLasting(new("leak", _ => { }));
 
     [Fact]
     public void Always_fails_as_soon_as_it_is_false() => Assert.Equal(
         7 * Second,
-        AssertBreaks(SwarmJudge.Safety, "early", swarm => swarm.WithCounter().Always("early", () => swarm.Now < 7 * Second)).At);
+        AssertBreaks(RuleKind.Safety, "early", swarm => swarm.WithCounter().Always("early", () => swarm.Now < 7 * Second)).At);
 
     [Fact]
     public void Condition_that_throws_breaks_its_rule() =>
-        AssertBreaks(SwarmJudge.Safety, "reads", swarm => swarm.WithCounter().Always("reads", () => throw new IOException()));
+        AssertBreaks(RuleKind.Safety, "reads", swarm => swarm.WithCounter().Always("reads", () => throw new IOException()));
 
     [Fact]
-    public void Assertion_of_a_request_ends_the_run() => AssertBreaks(SwarmJudge.Safety, "small", swarm =>
+    public void Assertion_of_a_request_ends_the_run() => AssertBreaks(RuleKind.Safety, "small", swarm =>
         swarm.WithCounter().WithRequests(async services => swarm.Assert("small", await IncrementAsync(services) < 3)));
 
     [Fact]
     public void Assertion_of_the_test_framework_is_no_failed_request() =>
-        AssertBreaks(SwarmJudge.Safety, "the assertions of requests hold", swarm =>
+        AssertBreaks(RuleKind.Safety, "the assertions of requests hold", swarm =>
             swarm.WithCounter().With(Leak).WithRequests(async services => Assert.NotEqual(55, await IncrementAsync(services))));
 
     [Fact]
-    public void Request_must_not_throw_without_a_trouble() =>
-        AssertBreaks(SwarmJudge.Progress, "requests succeed while nothing fails", swarm =>
+    public void Request_must_not_throw_without_a_fault() =>
+        AssertBreaks(RuleKind.Liveness, "requests succeed while nothing fails", swarm =>
             swarm.WithCounter().WithRequests(async services => _ = 1 / (await IncrementAsync(services) - 9)));
 
     [Fact]
-    public void Trouble_that_throws_is_a_failure() => AssertBreaks(SwarmJudge.Safety, "the code of the test does not throw", swarm =>
-        swarm.WithCounter().With(new Trouble("clumsy", _ => throw new IOException())));
+    public void Fault_that_throws_is_a_failure() => AssertBreaks(RuleKind.Safety, "the code of the test does not throw", swarm =>
+        swarm.WithCounter().With(new Fault("clumsy", _ => throw new IOException())));
 
     [Fact]
     public void Description_that_throws_does_not_hide_its_rule() =>
-        AssertBreaks(SwarmJudge.Safety, "never", swarm => swarm.WithCounter().Always("never", () => false, () => throw new IOException()));
+        AssertBreaks(RuleKind.Safety, "never", swarm => swarm.WithCounter().Always("never", () => false, () => throw new IOException()));
 
     [Fact]
     public void Restart_does_not_hide_leader_work_that_always_fails() =>
-        AssertBreaks(SwarmJudge.Honesty, "nothing is reported when nothing is wrong", swarm =>
+        AssertBreaks(RuleKind.Monitoring, "nothing is reported when nothing is wrong", swarm =>
             swarm.WithCounter(register: raft => raft.AddLeaderService<FailingLeader>()));
 
     [Fact]
-    public void Eventually_may_be_false_during_the_troubles_and_within_its_limit() =>
+    public void Eventually_may_be_false_during_the_faults_and_within_its_limit() =>
         Swarm.Run(seed: 1, swarm => swarm.WithCounter().Eventually("late", () => swarm.Now > 100 * Second, within: 45 * Second));
 
     [Fact]
-    public void Work_that_waits_for_the_end_of_all_troubles_is_no_progress() => AssertBreaks(SwarmJudge.Progress, "dry", swarm =>
+    public void Work_that_waits_for_the_end_of_all_faults_is_no_progress() => AssertBreaks(RuleKind.Liveness, "dry", swarm =>
         swarm.WithCounter().With(Leak).Eventually("dry", () => IsCalm(swarm), within: 200 * Second));
 
     [Fact]
-    public void Promptly_applies_from_the_start() => AssertBreaks(SwarmJudge.Progress, "soon", swarm =>
+    public void Promptly_applies_from_the_start() => AssertBreaks(RuleKind.Liveness, "soon", swarm =>
         swarm.WithCounter().Promptly("soon", () => swarm.Now > 20 * Second, within: 5 * Second));
 
     [Fact]
     public void Promptly_does_not_count_an_outage() =>
-        Swarm.Run(seed: 1, swarm => swarm.WithCounter().With(Troubles.Outage).Promptly("calm", () => IsCalm(swarm), within: Second));
+        Swarm.Run(seed: 1, swarm => swarm.WithCounter().With(Faults.Outage).Promptly("calm", () => IsCalm(swarm), within: Second));
 
     [Fact]
-    public void Eventually_must_keep_holding() => AssertBreaks(SwarmJudge.Progress, "goes on", swarm =>
+    public void Eventually_must_keep_holding() => AssertBreaks(RuleKind.Liveness, "goes on", swarm =>
         swarm.WithCounter().Eventually("goes on", () => swarm.Now < 70 * Second, within: 30 * Second));
 
     [Fact]
-    public void Request_that_hangs_is_no_progress() => AssertBreaks(SwarmJudge.Progress, "requests are answered", swarm =>
+    public void Request_that_hangs_is_no_progress() => AssertBreaks(RuleKind.Liveness, "requests are answered", swarm =>
         swarm.WithCounter().WithRequests(_ => new TaskCompletionSource().Task));
 
     [Fact]
     public void Host_that_cannot_start_is_reported_with_its_error()
     {
-        var failure = AssertBreaks(SwarmJudge.Progress, "the application starts", swarm =>
+        var failure = AssertBreaks(RuleKind.Liveness, "the application starts", swarm =>
             swarm.WithCounter(register: raft => raft.Services.AddHostedService<Failing>(_ => throw new IOException("no database"))));
 
         Assert.Equal("S1 has ended after IOException: no database", failure.Detail);
@@ -88,7 +88,7 @@ public sealed class JudgeTests
     [Fact]
     public void Slow_crash_loop_is_reported_with_its_error()
     {
-        var failure = AssertBreaks(SwarmJudge.Progress, "healthy processes keep running", swarm =>
+        var failure = AssertBreaks(RuleKind.Liveness, "healthy processes keep running", swarm =>
             swarm.WithCounter(register: raft => raft.Services.AddHostedService<Failing>()));
 
         Assert.EndsWith("S1 has ended after IOException: broken", failure.Detail, StringComparison.Ordinal);
@@ -99,7 +99,7 @@ public sealed class JudgeTests
         Swarm.Run(seed: 1, swarm => swarm.WithCounter().WithRequests(IncrementAsync).WithIdleEnd(() => { }));
 
     [Fact]
-    public void Idle_log_must_not_grow() => AssertBreaks(SwarmJudge.Progress, "an idle log stops growing", swarm =>
+    public void Idle_log_must_not_grow() => AssertBreaks(RuleKind.Liveness, "an idle log stops growing", swarm =>
         swarm.WithCounter(register: raft => raft.Services.AddHostedService<Restless>()).WithIdleEnd(() => { }));
 
     [Theory]
@@ -112,16 +112,16 @@ public sealed class JudgeTests
             .With(Leak)
             .HoldsOrIsReported("dry", () => IsCalm(swarm), subject: "roof"));
 
-        Assert.Equal(Enumerable.Repeat((SwarmJudge.Honesty, "dry"), failures), result.Failures.Select(one => (one.Judge, one.Rule)));
+        Assert.Equal(Enumerable.Repeat((RuleKind.Monitoring, "dry"), failures), result.Failures.Select(one => (one.Kind, one.Rule)));
     }
 
     [Fact]
-    public void Report_must_not_outlast_its_trouble() =>
-        AssertBreaks(SwarmJudge.Honesty, "nothing is reported when nothing is wrong", swarm =>
+    public void Report_must_not_outlast_its_fault() =>
+        AssertBreaks(RuleKind.Monitoring, "nothing is reported when nothing is wrong", swarm =>
             swarm.WithCounter(register: raft => AddCheck(raft, () => swarm.Incidents is [] ? null : "It has leaked")).With(Leak));
 
     [Fact]
-    public void Sick_voter_must_be_reported() => AssertBreaks(SwarmJudge.Honesty, "a sick voter is reported", swarm =>
+    public void Unhealthy_voter_must_be_reported() => AssertBreaks(RuleKind.Monitoring, "an unhealthy voter is reported", swarm =>
         swarm.WithCounter(nodes: 3).With(MakeLasting(new("secret", incident => incident.MustBeReported = true) { Targets = _ => true })));
 
     [Fact]
@@ -136,7 +136,7 @@ public sealed class JudgeTests
     [Fact]
     public void Remedy_ends_an_alarm()
     {
-        var result = Swarm.Evaluate(seed: 1, swarm => swarm.WithCounter(nodes: 3).With(MakeLasting(Troubles.WrongClock)));
+        var result = Swarm.Evaluate(seed: 1, swarm => swarm.WithCounter(nodes: 3).With(MakeLasting(Faults.WrongClock)));
 
         Assert.Contains(AlarmKind.WallClockDisagrees, result.Alarms);
         Assert.Empty(result.Failures);
@@ -144,11 +144,11 @@ public sealed class JudgeTests
 
     [Fact]
     public void Remedy_that_misses_the_cause_is_reported() =>
-        AssertBreaks(SwarmJudge.Honesty, "the remedy for WallClockDisagrees works", swarm =>
-            swarm.WithCounter(nodes: 3).With(MakeLasting(Troubles.WrongClock with { Alarms = [] })));
+        AssertBreaks(RuleKind.Monitoring, "the remedy for WallClockDisagrees works", swarm =>
+            swarm.WithCounter(nodes: 3).With(MakeLasting(Faults.WrongClock with { Alarms = [] })));
 
     [Fact]
-    public void Alarm_needs_its_cause() => AssertBreaks(SwarmJudge.Honesty, "LowDiskSpace has a cause", swarm =>
+    public void Alarm_needs_its_cause() => AssertBreaks(RuleKind.Monitoring, "LowDiskSpace has a cause", swarm =>
         swarm.WithCounter().With(MakeLasting(new("false alarm", incident =>
         {
             SetDiskAlarm(incident, "The disk is full");
@@ -159,10 +159,10 @@ public sealed class JudgeTests
         })));
 
     [Fact]
-    public void Other_reports_do_not_stand_in_for_an_alarm() => AssertBreaks(SwarmJudge.Honesty, "LowDiskSpace is raised", swarm =>
+    public void Other_reports_do_not_stand_in_for_an_alarm() => AssertBreaks(RuleKind.Monitoring, "LowDiskSpace is raised", swarm =>
         swarm.WithCounter(nodes: 3).With(MakeLasting(new("silent shortage", incident =>
         {
-            Faults.FillDisk(incident, DiskSpace.Low);
+            MachineFaults.FillDisk(incident, DiskSpace.Low);
             incident.OnTick = () => SetDiskAlarm(incident, null);
         })
         {
@@ -171,11 +171,11 @@ public sealed class JudgeTests
 
     [Theory]
     [InlineData(true), InlineData(false)]
-    public void Readiness_status_and_can_stop_must_agree_with_the_troubles(bool areTooGood)
+    public void Readiness_status_and_can_stop_must_agree_with_the_faults(bool areTooGood)
     {
-        // The judge knows a partition by its name.
-        Trouble pretended = new(Troubles.Partition.Name, _ => { }) { Targets = process => process.Name == "S1" };
-        Trouble secret = new("secret", incident => incident.Cluster.Network.IsolateNode(new(1)));
+        // The checker knows a partition by its name.
+        Fault pretended = new(Faults.Partition.Name, _ => { }) { Targets = process => process.Name == "S1" };
+        Fault secret = new("secret", incident => incident.Cluster.Network.IsolateNode(new(1)));
 
         var result = Swarm.Evaluate(seed: 1, swarm => swarm.WithCounter(nodes: 3).With(areTooGood ? MakeLasting(pretended) : secret));
 
@@ -184,8 +184,8 @@ public sealed class JudgeTests
     }
 
     [Fact]
-    public void Shutdown_must_not_need_its_timeout() => AssertBreaks(SwarmJudge.Progress, "a shutdown ends", swarm =>
-        swarm.WithCounter(register: raft => raft.Services.AddHostedService<Endless>()).With(Troubles.FullRestart));
+    public void Shutdown_must_not_need_its_timeout() => AssertBreaks(RuleKind.Liveness, "a shutdown ends", swarm =>
+        swarm.WithCounter(register: raft => raft.Services.AddHostedService<Endless>()).With(Faults.FullRestart));
 
     private static void SetDiskAlarm(Incident incident, string? message) =>
         incident.Cluster[new(1)].Runtime.Report(new Input.AlarmChanged(AlarmKind.LowDiskSpace, Optional(message)));

@@ -2,8 +2,8 @@ using RxRaft.Protocol;
 
 namespace RxRaft.Testing;
 
-/// <summary>Checks short times, such as those of concepts/guarantees.md, whenever the troubles and the leader stay the same.</summary>
-internal sealed class PromptnessJudge(SwarmRun run)
+/// <summary>Checks short times, such as those of concepts/guarantees.md, whenever the faults and the leader stay the same.</summary>
+internal sealed class PromptnessChecker(SwarmRun run)
 {
     private static readonly TimeSpan SampleInterval = TimeSpan.FromSeconds(0.5);
 
@@ -22,8 +22,8 @@ internal sealed class PromptnessJudge(SwarmRun run)
         nextSample = run.Now + SampleInterval;
         var changedAt = Durations.Max(run.Schedule.ChangedAt, election.At);
         if (Site.Leader is not { } leader || !MustHandOver(leader)) fitAt = run.Now;
-        var sickTime = run.Now - Durations.Max(changedAt, fitAt);
-        if (sickTime > Site.Slowness * HandoverLimit) Fail("a sick leader hands over", sickTime, $"{Site.Leader} leads");
+        var unhealthyTime = run.Now - Durations.Max(changedAt, fitAt);
+        if (unhealthyTime > Site.Slowness * HandoverLimit) Fail("an unhealthy leader hands over", unhealthyTime, $"{Site.Leader} leads");
 
         if (!truth.MustServe) uncertainAt = run.Now;
         foreach (var (rule, limit) in Site.Swarm.Definition.PromptGoals)
@@ -37,11 +37,11 @@ internal sealed class PromptnessJudge(SwarmRun run)
         // For a slow disk alone, it does not hand over to voters whose own work has failed, or that have the priority 0.
         var state = Site.Cluster.GetState(leader.Node);
         var hasStalledDisk = leader.Storage.CurrentWriteDuration > state.Options.MaxElectionTimeout
-            && state.CommitIndex > state.DurableIndex && !run.Story.Alarms.Contains(AlarmKind.LeaderWorkStuck)
+            && state.CommitIndex > state.DurableIndex && !run.Trace.Alarms.Contains(AlarmKind.LeaderWorkStuck)
             && state.GetOtherVoters().Exists(voter => LeaderPreference.GetPriority(state, voter) > 0);
         return hasStalledDisk || truth.Unavailable.Contains(leader);
     }
 
     private void Fail(string rule, TimeSpan limit, string detail) =>
-        run.Story.Fail(SwarmJudge.Progress, rule, $"it was false for {Story.Format(limit)}, while nothing changed. {detail}".TrimEnd());
+        run.Trace.Fail(RuleKind.Liveness, rule, $"it was false for {RunTrace.Format(limit)}, while nothing changed. {detail}".TrimEnd());
 }

@@ -1,58 +1,58 @@
 namespace RxRaft.Testing;
 
-/// <summary>The troubles of machines and the procedures of operators that a <see cref="Swarm"/> has built in.</summary>
-public static class Troubles
+/// <summary>The faults of machines and the procedures of operators that a <see cref="Swarm"/> has built in.</summary>
+public static class Faults
 {
     private static readonly AlarmKind[] Unreachable = [AlarmKind.MemberUnreachable];
     private static readonly AlarmKind[] OutOfSpace = [AlarmKind.LowDiskSpace, AlarmKind.SnapshotFailed, AlarmKind.IncomingSnapshotDropped];
 
     /// <summary>The machine of a process loses power, and is silent.</summary>
-    public static Trouble Crash { get; } = new("crash", Faults.Crash) { Targets = _ => true, CanLast = true, Alarms = Unreachable };
+    public static Fault Crash { get; } = new("crash", MachineFaults.Crash) { Targets = _ => true, CanLast = true, Alarms = Unreachable };
 
     /// <summary>A process is killed, and its machine closes its connections.</summary>
-    public static Trouble Kill { get; } = new("kill", Faults.Kill) { Targets = _ => true, CanLast = true, Alarms = Unreachable };
+    public static Fault Kill { get; } = new("kill", MachineFaults.Kill) { Targets = _ => true, CanLast = true, Alarms = Unreachable };
 
     /// <summary>A process shuts down gracefully, and stays down for a while.</summary>
-    public static Trouble Stop { get; } = new("stop", Faults.Stop) { Targets = _ => true, CanLast = true, Alarms = Unreachable };
+    public static Fault Stop { get; } = new("stop", MachineFaults.Stop) { Targets = _ => true, CanLast = true, Alarms = Unreachable };
 
     /// <summary>A node crashes between two effects of a step, or in a write.</summary>
-    public static Trouble CrashWithinStep { get; } = new("crash within a step", Faults.CrashWithinStep);
+    public static Fault CrashWithinStep { get; } = new("crash within a step", MachineFaults.CrashWithinStep);
 
     /// <summary>A node is killed or cut off during a change of members, an upgrade, a transfer, or the receipt of a snapshot.</summary>
-    public static Trouble Ambush { get; } = new("ambush", Faults.WaitInAmbush) { CanLast = true, Weight = 0.1 };
+    public static Fault TargetedAtRaft { get; } = new("fault targeted at Raft", MachineFaults.TargetRaft) { CanLast = true, Weight = 0.1 };
 
     /// <summary>The leader hears nothing until its lease has ended, but mostly stays the leader. Its clients must reconnect.</summary>
-    public static Trouble Hiccup { get; } = new("hiccup", Faults.InterruptLeader);
+    public static Fault Hiccup { get; } = new("hiccup", MachineFaults.InterruptLeader);
 
     /// <summary>A process dies 1 to 4 s after each start.</summary>
-    public static Trouble CrashLoop { get; } =
-        new("crash loop", Faults.KillAfterEachStart) { Targets = _ => true, CanLast = true, Alarms = Unreachable };
+    public static Fault CrashLoop { get; } =
+        new("crash loop", MachineFaults.KillAfterEachStart) { Targets = _ => true, CanLast = true, Alarms = Unreachable };
 
     /// <summary>All nodes lose power.</summary>
-    public static Trouble Outage { get; } = new("outage of all nodes", Faults.CrashAllNodes) { Weight = 2 };
+    public static Fault Outage { get; } = new("outage of all nodes", MachineFaults.CrashAllNodes) { Weight = 2 };
 
     /// <summary>A process is paused, as by SIGSTOP or a long garbage collection.</summary>
-    public static Trouble Pause { get; } = new("pause", Faults.Pause)
+    public static Fault Pause { get; } = new("pause", MachineFaults.Pause)
     {
         Targets = process => process is { IsRunning: true, IsPaused: false },
         CanLast = true,
-        Weight = 10,        // no other trouble shows a store that ignores fencing tokens
+        Weight = 10,        // no other fault shows a store that ignores fencing tokens
         Alarms = Unreachable,
     };
 
     /// <summary>The machine of a node is suspended for 3 s, which also delays its timers.</summary>
-    public static Trouble Suspend { get; } =
-        new("suspend", Faults.Suspend) { Targets = process => process is { IsNode: true, IsRunning: true, IsPaused: false } };
+    public static Fault Suspend { get; } =
+        new("suspend", MachineFaults.Suspend) { Targets = process => process is { IsNode: true, IsRunning: true, IsPaused: false } };
 
     /// <summary>A process is cut off from all others.</summary>
-    public static Trouble Isolation { get; } =
-        new("isolation", Faults.Isolate) { Targets = _ => true, CanLast = true, Weight = 2, Alarms = Unreachable };
+    public static Fault Isolation { get; } =
+        new("isolation", MachineFaults.Isolate) { Targets = _ => true, CanLast = true, Weight = 2, Alarms = Unreachable };
 
     /// <summary>Every few seconds, a process is cut off for about a second, or loses its connections between clients and nodes.</summary>
-    public static Trouble FlappingNetwork { get; } = new("flapping network", Faults.Flap) { Targets = _ => true, Weight = 2 };
+    public static Fault FlappingNetwork { get; } = new("flapping network", MachineFaults.Flap) { Targets = _ => true, Weight = 2 };
 
     /// <summary>A node is cut off from the other nodes, while clients reach both sides.</summary>
-    public static Trouble Partition { get; } = new("network partition", Faults.Partition)
+    public static Fault Partition { get; } = new("network partition", MachineFaults.Partition)
     {
         Targets = process => process.IsNode,
         CanLast = true,
@@ -61,7 +61,7 @@ public static class Troubles
     };
 
     /// <summary>The links between a node and one or all others are cut in one direction.</summary>
-    public static Trouble OneWayCut { get; } = new("one-way cut", Faults.CutOneWay)
+    public static Fault OneWayCut { get; } = new("one-way cut", MachineFaults.CutOneWay)
     {
         Targets = process => process.IsNode,
         CanLast = true,
@@ -70,15 +70,15 @@ public static class Troubles
     };
 
     /// <summary>The network between the nodes is <see cref="NetworkFaults.Unreliable"/>.</summary>
-    public static Trouble LossyNetwork { get; } = new("lossy network", Faults.LoseMessages);
+    public static Fault LossyNetwork { get; } = new("lossy network", MachineFaults.LoseMessages);
 
     /// <summary>A process loses its connections between clients and nodes, and needs up to 3 s for each new handshake.</summary>
-    public static Trouble SlowHandshakes { get; } =
-        new("slow handshakes", Faults.SlowDownHandshakes) { Targets = _ => true, CanLast = true };
+    public static Fault SlowHandshakes { get; } =
+        new("slow handshakes", MachineFaults.SlowDownHandshakes) { Targets = _ => true, CanLast = true };
 
     /// <summary>A node is down, and its name leads clients to a younger cluster of the same application.</summary>
     /// <remarks>It needs three nodes. With fewer addresses, a client that starts meanwhile cannot tell which cluster is meant.</remarks>
-    public static Trouble ReusedAddress { get; } = new("reused address", Faults.ReuseAddress)
+    public static Fault ReusedAddress { get; } = new("reused address", MachineFaults.ReuseAddress)
     {
         Targets = process => process.IsNode,
         CanLast = true,
@@ -87,7 +87,7 @@ public static class Troubles
     };
 
     /// <summary>The free space of a node is below its reserve.</summary>
-    public static Trouble LowDisk { get; } = new("low disk", incident => Faults.FillDisk(incident, DiskSpace.Low))
+    public static Fault LowDisk { get; } = new("low disk", incident => MachineFaults.FillDisk(incident, DiskSpace.Low))
     {
         Targets = process => process.IsNode,
         CanLast = true,
@@ -95,7 +95,7 @@ public static class Troubles
     };
 
     /// <summary>The disk of a node is full.</summary>
-    public static Trouble FullDisk { get; } = new("full disk", incident => Faults.FillDisk(incident, DiskSpace.Exhausted))
+    public static Fault FullDisk { get; } = new("full disk", incident => MachineFaults.FillDisk(incident, DiskSpace.Exhausted))
     {
         Targets = process => process.IsNode,
         CanLast = true,
@@ -103,10 +103,10 @@ public static class Troubles
     };
 
     /// <summary>All nodes run out of disk space together, as they do with equal disks.</summary>
-    public static Trouble AllDisksFull { get; } = new("all disks full", Faults.FillAllDisks);
+    public static Fault AllDisksFull { get; } = new("all disks full", MachineFaults.FillAllDisks);
 
     /// <summary>Each write of a node takes from 0.1 to 25 s.</summary>
-    public static Trouble SlowDisk { get; } = new("slow disk", Faults.SlowDownDisk)
+    public static Fault SlowDisk { get; } = new("slow disk", MachineFaults.SlowDownDisk)
     {
         Targets = process => process.IsNode,
         CanLast = true,
@@ -114,11 +114,11 @@ public static class Troubles
     };
 
     /// <summary>The state machines of a node hang. A restart ends that.</summary>
-    public static Trouble StalledApply { get; } =
-        new("stalled Apply", Faults.StallApply) { Targets = Faults.HasStateMachine, CanLast = true };
+    public static Fault StalledApply { get; } =
+        new("stalled Apply", MachineFaults.StallApply) { Targets = MachineFaults.HasStateMachine, CanLast = true };
 
     /// <summary>The date of a node is wrong, by 10 s to a day.</summary>
-    public static Trouble WrongClock { get; } = new("wrong clock", Faults.SetClock)
+    public static Fault WrongClock { get; } = new("wrong clock", MachineFaults.SetClock)
     {
         Targets = process => process.IsNode,
         CanLast = true,
@@ -126,85 +126,85 @@ public static class Troubles
     };
 
     /// <summary>One process gets 1,000 to 3,000 requests at once, while each command takes 6 ms at every node.</summary>
-    public static Trouble Burst { get; } = new("burst of requests", Faults.SendBurst) { IsPossible = swarm => swarm.Requests is not [] };
+    public static Fault Burst { get; } = new("burst of requests", MachineFaults.SendBurst) { IsPossible = swarm => swarm.Requests is not [] };
 
-    /// <summary>The operator transfers the leadership, mostly to a node that has led before or has had a trouble.</summary>
-    public static Trouble LeadershipTransfer { get; } = new("leadership transfer", incident => incident.Run.Operator.Transfer(incident))
+    /// <summary>The operator transfers the leadership, mostly to a node that has led before or has had a fault.</summary>
+    public static Fault LeadershipTransfer { get; } = new("leadership transfer", incident => incident.Run.Operator.Transfer(incident))
     {
         IsProcedure = true,
         IsPossible = HasThreeNodes,
     };
 
     /// <summary>The operator transfers the leadership to a voter that has just been cut off, so the leader has to give up.</summary>
-    public static Trouble FailedTransfer { get; } = new("failed transfer", incident => incident.Run.Operator.TransferToIsolated(incident))
+    public static Fault FailedTransfer { get; } = new("failed transfer", incident => incident.Run.Operator.TransferToIsolated(incident))
     {
         IsProcedure = true,
         IsPossible = HasThreeNodes,
     };
 
     /// <summary>The operator revokes the lease of a lock or of a worker, if there is one.</summary>
-    public static Trouble RevokedLease { get; } =
+    public static Fault RevokedLease { get; } =
         new("revoked lease", incident => incident.Run.Operator.RevokeLease(incident)) { IsProcedure = true };
 
     /// <summary>The operator takes a snapshot at each node.</summary>
-    public static Trouble Snapshots { get; } = new("snapshots", incident => incident.Run.Operator.TakeSnapshots()) { IsProcedure = true };
+    public static Fault Snapshots { get; } = new("snapshots", incident => incident.Run.Operator.TakeSnapshots()) { IsProcedure = true };
 
     /// <summary>A bit flips in the snapshot of a node, which often restarts with it.</summary>
-    public static Trouble DamagedSnapshot { get; } =
+    public static Fault DamagedSnapshot { get; } =
         new("damaged snapshot", Disasters.DamageSnapshot) { IsProcedure = true, IsPossible = HasThreeNodes };
 
     /// <summary>A running node finds a damaged file of its log, and the operator replaces it.</summary>
-    public static Trouble DamagedLog { get; } = new("damaged log", Disasters.DamageLog) { IsProcedure = true, IsPossible = HasThreeNodes };
+    public static Fault DamagedLog { get; } = new("damaged log", Disasters.DamageLog) { IsProcedure = true, IsPossible = HasThreeNodes };
 
     /// <summary>The operator restarts one process at a time, and asks before each node whether it may stop.</summary>
-    public static Trouble RollingRestart { get; } =
+    public static Fault RollingRestart { get; } =
         new("rolling restart", incident => incident.Run.Rollout.RestartEach()) { IsProcedure = true };
 
     /// <summary>The operator stops all processes, and starts them again.</summary>
-    public static Trouble FullRestart { get; } =
+    public static Fault FullRestart { get; } =
         new("full restart", incident => incident.Run.Operator.RestartAll()) { IsProcedure = true };
 
     /// <summary>The operator adds a new voter, and removes an old one. Either may be down at first, or be a learner for a while.</summary>
-    public static Trouble MemberChange { get; } =
+    public static Fault MemberChange { get; } =
         new("change of members", incident => incident.Run.Operator.ExchangeMember(incident)) { IsProcedure = true, NeedsSpareNode = true };
 
     /// <summary>A node starts with an empty disk, and the operator replaces it.</summary>
-    public static Trouble LostDisk { get; } = new("lost disk", Disasters.LoseDisk) { IsProcedure = true, IsPossible = HasThreeNodes };
+    public static Fault LostDisk { get; } = new("lost disk", Disasters.LoseDisk) { IsProcedure = true, IsPossible = HasThreeNodes };
 
     /// <summary>The operator deploys the next release with a held feature level, and then finishes the upgrade.</summary>
-    /// <remarks>An <c>UpgradeState</c> that throws fails the run, unless the trouble lists <see cref="AlarmKind.UpgradeFailed"/>.</remarks>
-    public static Trouble Upgrade { get; } = new("upgrade", incident => incident.Run.Rollout.Upgrade(incident)) { IsProcedure = true };
+    /// <remarks>An <c>UpgradeState</c> that throws fails the run, unless the fault lists <see cref="AlarmKind.UpgradeFailed"/>.</remarks>
+    public static Fault Upgrade { get; } = new("upgrade", incident => incident.Run.Rollout.Upgrade(incident)) { IsProcedure = true };
 
     /// <summary>The operator deploys the next release with a held feature level and rolls it back. Often an upgrade follows.</summary>
-    public static Trouble Rollback { get; } =
+    public static Fault Rollback { get; } =
         new("rollback", incident => incident.Run.Rollout.RollBack(incident, holdsLevel: true)) { IsProcedure = true };
 
     /// <summary>A <see cref="Rollback"/> without a held feature level, for a release that raises none.</summary>
-    public static Trouble RollbackWithoutLimit { get; } =
+    public static Fault RollbackWithoutLimit { get; } =
         new("rollback without a limit", incident => incident.Run.Rollout.RollBack(incident, holdsLevel: false)) { IsProcedure = true };
 
     /// <summary>The operator takes a backup, and restores it some seconds later. See <see cref="Swarm.DataLosses"/>.</summary>
-    public static Trouble Restore { get; } = new("restore", Disasters.Restore) { IsProcedure = true };
+    public static Fault Restore { get; } = new("restore", Disasters.Restore) { IsProcedure = true };
 
     /// <summary>All disks but one are lost, and the operator recovers from that one. See <see cref="Swarm.DataLosses"/>.</summary>
-    public static Trouble Recovery { get; } = new("recovery", Disasters.Recover) { IsProcedure = true, IsPossible = HasThreeNodes };
+    public static Fault Recovery { get; } = new("recovery", Disasters.Recover) { IsProcedure = true, IsPossible = HasThreeNodes };
 
-    /// <summary>The operator restores a backup as a copy beside the cluster. See <see cref="Swarm.AlwaysInCopy"/>.</summary>
-    public static Trouble CopyForTests { get; } = new("copy for tests", Disasters.Copy) { IsProcedure = true };
+    /// <summary>The operator restores a backup as a clone beside the cluster. See <see cref="Swarm.AlwaysInClone"/>.</summary>
+    public static Fault Clone { get; } = new("clone", Disasters.Clone) { IsProcedure = true };
 
-    /// <summary>The troubles of a new swarm: those that lose no data, and need no second release.</summary>
-    public static IReadOnlyList<Trouble> Default { get; } =
+    /// <summary>The faults of a new swarm: those that lose no data, and need no second release.</summary>
+    public static IReadOnlyList<Fault> Default { get; } =
     [
         Crash, Kill, Stop, CrashWithinStep, Outage, Pause, Suspend, Isolation, Partition, OneWayCut, LossyNetwork, SlowHandshakes,
         SlowDisk, WrongClock, LeadershipTransfer, Snapshots, RollingRestart, FullRestart, MemberChange, LostDisk,
         CrashLoop, LowDisk, FullDisk, StalledApply, DamagedSnapshot, ReusedAddress,
-        FlappingNetwork, AllDisksFull, FailedTransfer, DamagedLog, Ambush, Hiccup,
+        FlappingNetwork, AllDisksFull, FailedTransfer, DamagedLog, TargetedAtRaft, Hiccup,
     ];
 
-    /// <summary>All built-in troubles except <see cref="RollbackWithoutLimit"/>, which is a mistake with most releases.</summary>
-    public static IReadOnlyList<Trouble> All { get; } =
+    /// <summary>All built-in faults except <see cref="RollbackWithoutLimit"/>, which is a mistake with most releases.</summary>
+    public static IReadOnlyList<Fault> All { get; } =
     [
-        .. Default, Burst, RevokedLease, Upgrade, Rollback, Restore, Recovery, CopyForTests,
+        .. Default, Burst, RevokedLease, Upgrade, Rollback, Restore, Recovery, Clone,
     ];
 
     private static bool HasThreeNodes(SwarmDefinition swarm) => swarm.Nodes!.Count >= 3;

@@ -1,7 +1,7 @@
 namespace RxRaft.Testing;
 
 /// <summary>Compares what alarms and health checks say with what the swarm and the fakes know to be true.</summary>
-internal sealed class HonestyJudge
+internal sealed class MonitoringChecker
 {
     /// <summary>A minute, and time for a failover, after which the new leader counts its minute anew.</summary>
     public static readonly TimeSpan ReportLimit = TimeSpan.FromSeconds(75);
@@ -15,7 +15,7 @@ internal sealed class HonestyJudge
     private readonly Monitoring monitoring;
     private readonly List<Promise> promises;
 
-    public HonestyJudge(SwarmRun run)
+    public MonitoringChecker(SwarmRun run)
     {
         this.run = run;
         monitoring = new(run.Site);
@@ -27,12 +27,12 @@ internal sealed class HonestyJudge
         ];
     }
 
-    /// <param name="start">When the troubles were healed.</param>
+    /// <param name="start">When the faults were healed.</param>
     /// <returns>Whether each promise has failed, or was kept or reported at <paramref name="end"/> or later.</returns>
     public bool Check(TimeSpan start, TimeSpan end)
     {
         var isDecided = true;
-        foreach (var promise in promises.Where(promise => run.Story.Find(promise.Rule.Name) is null))
+        foreach (var promise in promises.Where(promise => run.Trace.Find(promise.Rule.Name) is null))
         {
             var breach = promise.Rule.MeasureBreach(run, start);
             if (breach >= ReportDelay && monitoring.Poll().Exists(promise.IsReportedBy)) promise.ReportedAt = run.Now;
@@ -42,7 +42,7 @@ internal sealed class HonestyJudge
         return isDecided;
     }
 
-    /// <summary>Requires that all alarms end and all checks become healthy, and stay so. No trouble may be left.</summary>
+    /// <summary>Requires that all alarms end and all checks become healthy, and stay so. No fault may be left.</summary>
     public void RequireSilence()
     {
         for (var end = run.Now + SilenceLimit; run.Now < end && run.WaitUntil(IsSilent, end - run.Now);)
@@ -51,7 +51,7 @@ internal sealed class HonestyJudge
             var hasRecentError = run.Now - run.Site.LastErrorAt < MinSilence;
             if (!run.WaitUntil(() => !IsSilent(), hasRecentError ? ReportLimit : MinSilence)) return;
         }
-        run.Story.Fail(SwarmJudge.Honesty, "nothing is reported when nothing is wrong", monitoring.Describe());
+        run.Trace.Fail(RuleKind.Monitoring, "nothing is reported when nothing is wrong", monitoring.Describe());
 
         bool IsSilent() => monitoring.Poll() is [] && monitoring.HaveAllAnswered;
     }
@@ -63,15 +63,15 @@ internal sealed class HonestyJudge
         report => report.Source == caller.Process);
 
     private Promise CreateVoterPromise(SwarmProcess node) => new(
-        new("a sick voter is reported",
+        new("an unhealthy voter is reported",
             () => !run.Site.Incidents.Exists(incident => incident is { IsActive: true, MustBeReported: true } && incident.Target == node),
             () => $"It is {node}."),
         report => report.Mentions(node.Name) || (report.Source == node && report.IsAlarm));
 
     private void Fail(Rule rule, TimeSpan breach)
     {
-        string[] sentences = [$"it was false for {Story.Format(breach)}, and no report says so.", rule.Describe(), monitoring.Describe()];
-        run.Story.Fail(SwarmJudge.Honesty, rule.Name, string.Join(' ', sentences.Where(sentence => sentence != "")));
+        string[] sentences = [$"it was false for {RunTrace.Format(breach)}, and no report says so.", rule.Describe(), monitoring.Describe()];
+        run.Trace.Fail(RuleKind.Monitoring, rule.Name, string.Join(' ', sentences.Where(sentence => sentence != "")));
     }
 }
 

@@ -17,7 +17,7 @@ internal sealed class Remedies(SwarmRun run)
         while (Alarms.Any())
         {
             if (FindUntreated() is ({ } node, var alarm)) run.Schedule.Operate(() => Apply(node, alarm.Kind));
-            else if (!run.WaitUntil(() => !Alarms.Any() || FindUntreated().Node is not null, HonestyJudge.SilenceLimit)) Fail();
+            else if (!run.WaitUntil(() => !Alarms.Any() || FindUntreated().Node is not null, MonitoringChecker.SilenceLimit)) Fail();
         }
         return treated.Count > 0;
     }
@@ -28,11 +28,11 @@ internal sealed class Remedies(SwarmRun run)
     private void Apply(SwarmProcess node, AlarmKind alarm)
     {
         treated.Add((node, alarm));
-        run.Story.Add($"the operator follows the advice for {alarm} at {node}");
+        run.Trace.Add($"the operator follows the advice for {alarm} at {node}");
         if (alarm == AlarmKind.LowDiskSpace && node == run.Site.Leader) run.Operator.TransferLeadership();
 
         // Most advice is to remove the cause: free some space, repair the network, correct the clock. Bad disks are already replaced.
-        run.Schedule.EndAll(incident => incident.Trouble.Alarms.Contains(alarm));
+        run.Schedule.EndAll(incident => incident.Fault.Alarms.Contains(alarm));
         switch (alarm)
         {
             case AlarmKind.StateMachineStalled or AlarmKind.LeaderWorkStuck:
@@ -62,6 +62,6 @@ internal sealed class Remedies(SwarmRun run)
     private void Fail()
     {
         var (node, alarm) = Alarms.First();
-        run.Abort(SwarmJudge.Honesty, $"the remedy for {alarm.Kind} works", $"{node} still says: {alarm.Message}");
+        run.Abort(RuleKind.Monitoring, $"the remedy for {alarm.Kind} works", $"{node} still says: {alarm.Message}");
     }
 }

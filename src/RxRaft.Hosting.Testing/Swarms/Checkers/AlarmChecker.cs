@@ -3,8 +3,8 @@ using RxRaft.Protocol;
 namespace RxRaft.Testing;
 
 /// <summary>Checks at all times that each node has the alarms that its machine calls for, and loses them with their cause.</summary>
-/// <remarks>Without this judge, one report could stand in for another, and a remedy could hide an alarm that never ends.</remarks>
-internal sealed class AlarmJudge(Site site)
+/// <remarks>Without this checker, one report could stand in for another, and a remedy could hide an alarm that never ends.</remarks>
+internal sealed class AlarmChecker(Site site)
 {
     private static readonly TimeSpan SampleInterval = TimeSpan.FromSeconds(1), UnreachableTime = TimeSpan.FromMinutes(1);
     private static readonly AlarmKind[] Kinds = Enum.GetValues<AlarmKind>();
@@ -37,7 +37,7 @@ internal sealed class AlarmJudge(Site site)
         node.Storage.CurrentWriteDuration > SampleInterval && node.RunningNode!.Machines.Progress.CurrentWork is null;
 
     private bool WasPaused(SwarmProcess node) => site.Incidents.Exists(incident =>
-        incident.Target == node && (incident.Trouble == Troubles.Pause || incident.Trouble == Troubles.Suspend));
+        incident.Target == node && (incident.Fault == Faults.Pause || incident.Fault == Faults.Suspend));
 
     private bool IsDue(AlarmKind kind, SwarmProcess node, NodeState state) => kind switch
     {
@@ -46,7 +46,7 @@ internal sealed class AlarmJudge(Site site)
         AlarmKind.SnapshotDamaged => node.Storage is { HasFoundDamagedSnapshot: true, ExtraLatency.Ticks: 0 },
         AlarmKind.WritesStalled => node.Storage.CurrentWriteDuration > state.StorageStallTimeout / 2,
         AlarmKind.TimeoutsTooShort => node.Storage.SlowWriteCount >= 5 && state.Options.MinElectionTimeout <= TimeSpan.FromSeconds(2),
-        AlarmKind.StateMachineStalled => node.Has(Troubles.StalledApply) && state.LastApplied < state.CommitIndex
+        AlarmKind.StateMachineStalled => node.Has(Faults.StalledApply) && state.LastApplied < state.CommitIndex
             && state.StateMachine.Stall.ForAll(work => !work.IsExpected) && !state.HasAlarm(AlarmKind.ApplyStopped)
             && !WaitsForDisk(node),
         AlarmKind.MemberUnreachable => node.Uptime > UnreachableTime && !WasPaused(node)
@@ -61,12 +61,12 @@ internal sealed class AlarmJudge(Site site)
         AlarmKind.SnapshotDamaged => node.Storage.IsSnapshotDamaged,
         AlarmKind.LogDamaged => node.Storage.IsLogDamaged,
         AlarmKind.WritesStalled => site.Incidents.Exists(incident => incident.IsActive || incident.OverAt > site.Cluster.Now),
-        AlarmKind.StateMachineStalled => node.Has(Troubles.StalledApply) || site.Has(Troubles.Burst),
+        AlarmKind.StateMachineStalled => node.Has(Faults.StalledApply) || site.Has(Faults.Burst),
         AlarmKind.WallClockDisagrees => !node.IsHealthy || 2 * site.Members.Count(member => member.IsHealthy) <= site.Members.Count,
         AlarmKind.OutboxStuck or AlarmKind.OutboxPaused or AlarmKind.PartitionsUnserved or AlarmKind.JobOverdue =>
             state.Role is Role.Leader,
-        AlarmKind.TimerStuck => state.Role is Role.Leader || node.Has(Troubles.StalledApply),
-        AlarmKind.StateDiverged => site.Incidents.Exists(incident => incident.Trouble.Alarms.Contains(kind)),
+        AlarmKind.TimerStuck => state.Role is Role.Leader || node.Has(Faults.StalledApply),
+        AlarmKind.StateDiverged => site.Incidents.Exists(incident => incident.Fault.Alarms.Contains(kind)),
         _ => true,
     };
 
@@ -83,6 +83,6 @@ internal sealed class AlarmJudge(Site site)
         var (rule, detail) = isRaised
             ? ($"{kind} has a cause", $"{node} has said for {seconds} s: {node.Alarms.First(alarm => alarm.Kind == kind).Message}")
             : ($"{kind} is raised", $"{node} has had its cause for {seconds} s");
-        site.Story.Fail(SwarmJudge.Honesty, rule, detail);
+        site.Trace.Fail(RuleKind.Monitoring, rule, detail);
     }
 }

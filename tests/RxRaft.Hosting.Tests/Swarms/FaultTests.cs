@@ -7,19 +7,19 @@ using static RxRaft.Hosting.Swarms.CounterSwarm;
 
 namespace RxRaft.Hosting.Swarms;
 
-public sealed class TroubleTests
+public sealed class FaultTests
 {
-    public static TheoryData<string> Survivable => [.. Troubles.All.Select(trouble => trouble.Name)];
+    public static TheoryData<string> Survivable => [.. Faults.All.Select(fault => fault.Name)];
 
     [Theory, MemberData(nameof(Survivable))]
     [Trait(Category.Name, Category.Slow)]
-    public void Trouble_changes_the_run_of_a_correct_application_and_breaks_no_rule(string name)
+    public void Fault_changes_the_run_of_a_correct_application_and_breaks_no_rule(string name)
     {
-        var trouble = Troubles.All.Single(one => one.Name == name);
-        Trouble[] troubles = trouble == Troubles.Ambush ? [trouble with { Weight = 1 }, Troubles.MemberChange] : [trouble];
+        var fault = Faults.All.Single(one => one.Name == name);
+        Fault[] faults = fault == Faults.TargetedAtRaft ? [fault with { Weight = 1 }, Faults.MemberChange] : [fault];
 
         var result = Swarm.Evaluate(seed: 1, swarm =>
-            swarm.WithCounter(nodes: 3).WithCounterClients(1).WithRequests(IncrementAsync).With(troubles));
+            swarm.WithCounter(nodes: 3).WithCounterClients(1).WithRequests(IncrementAsync).With(faults));
 
         Assert.Empty(result.Failures);
         Assert.NotEqual(result.RepeatWithout(name).EffectCount, result.EffectCount);
@@ -29,7 +29,7 @@ public sealed class TroubleTests
     public void Burst_lasts_while_its_requests_get_answers() => Swarm.Run(seed: 2, swarm =>
     {
         var queue = Task.CompletedTask;
-        swarm.WithCounter().With(Troubles.Burst).WithRequests(services => queue = ServeAsync(services.GetRequiredService<TimeProvider>()));
+        swarm.WithCounter().With(Faults.Burst).WithRequests(services => queue = ServeAsync(services.GetRequiredService<TimeProvider>()));
 
         async Task ServeAsync(TimeProvider time)
         {
@@ -39,10 +39,10 @@ public sealed class TroubleTests
     });
 
     [Fact]
-    public void Each_request_of_a_burst_needs_an_answer() => AssertBreaks(SwarmJudge.Progress, "requests are answered", swarm =>
+    public void Each_request_of_a_burst_needs_an_answer() => AssertBreaks(RuleKind.Liveness, "requests are answered", swarm =>
     {
         var count = 0;
-        swarm.WithCounter().With(Troubles.Burst).WithRequests(_ => ++count == 500 ? new TaskCompletionSource().Task : Task.CompletedTask);
+        swarm.WithCounter().With(Faults.Burst).WithRequests(_ => ++count == 500 ? new TaskCompletionSource().Task : Task.CompletedTask);
     });
 
     [Fact]
@@ -50,7 +50,7 @@ public sealed class TroubleTests
     {
         Action<SwarmProcess, IServiceCollection> register = (process, services) =>
             (process.IsNode ? services.AddRaft(_ => { }) : services.AddRaftClient(_ => { })).AddWorkers();
-        swarm.Without(Troubles.Default).WithNodes(1, register).WithClients(1, register)
+        swarm.Without(Faults.Default).WithNodes(1, register).WithClients(1, register)
             .With(MakeLasting(new("plague", _ => { }) { Targets = process => !process.IsNode }))
             .Eventually("the client is healed", () => swarm.Processes[1].IsHealthy, within: Second);
     });
@@ -76,7 +76,7 @@ public sealed class TroubleTests
         List<(TimeSpan At, int Count)> answers = [];
         var (kept, answersBefore) = (0, 0);
 
-        Swarm.Run(seed: 1, swarm => swarm.WithCounter(nodes: 3).With(Troubles.Restore)
+        Swarm.Run(seed: 1, swarm => swarm.WithCounter(nodes: 3).With(Faults.Restore)
             .WithRequests(async services =>
             {
                 var count = await IncrementAsync(services);
@@ -88,12 +88,12 @@ public sealed class TroubleTests
     }
 
     [Fact]
-    public void Copy_has_the_data_of_the_original_but_its_own_fakes() => AssertBreaks(SwarmJudge.Safety, "it begins with 1", swarm =>
+    public void Clone_has_the_data_of_the_original_but_its_own_fakes() => AssertBreaks(RuleKind.Safety, "it begins with 1", swarm =>
     {
         List<int> counts = [];
-        swarm.WithCounter().With(Troubles.CopyForTests)
+        swarm.WithCounter().With(Faults.Clone)
             .WithRequests(async services => counts.Add(await IncrementAsync(services)))
-            .AlwaysInCopy("it begins with 1", () => counts is [] or [1, ..]);
+            .AlwaysInClone("it begins with 1", () => counts is [] or [1, ..]);
     });
 
     [Fact]
@@ -101,7 +101,7 @@ public sealed class TroubleTests
     {
         List<string> starts = [];
 
-        Swarm.Run(seed: 1, swarm => swarm.WithCounter().WithCounterClients(1).With(Troubles.Upgrade).Always("seen", () =>
+        Swarm.Run(seed: 1, swarm => swarm.WithCounter().WithCounterClients(1).With(Faults.Upgrade).Always("seen", () =>
         {
             starts.AddRange(swarm.Processes.Where(one => one.HasNextRelease).Select(one => $"{one}, limit {one.FeatureLevelLimit}"));
             return true;

@@ -2,8 +2,8 @@ using RxRaft.Protocol;
 
 namespace RxRaft.Testing;
 
-/// <summary>Begins the faults of machines that <see cref="Troubles"/> describes.</summary>
-internal static class Faults
+/// <summary>Begins the faults of machines that <see cref="Faults"/> describes.</summary>
+internal static class MachineFaults
 {
     private static readonly TimeSpan ForEver = TimeSpan.FromDays(30);
 
@@ -29,7 +29,7 @@ internal static class Faults
     }
 
     /// <remarks>Such moments last for milliseconds, so a fault at a random time would hardly ever meet one.</remarks>
-    public static void WaitInAmbush(Incident incident)
+    public static void TargetRaft(Incident incident)
     {
         var strikesLeft = 2;
         incident.OnEnd(incident.Cluster.Events.Subscribe(OnEvent).Dispose);
@@ -47,9 +47,9 @@ internal static class Faults
         {
             if (!incident.IsActive || incident.Run.Site.Members.Find(member => member.Node == id) is not { } node) return;
 
-            incident.Run.Story.Add($"{node} is ambushed in {work}");
+            incident.Run.Trace.Add($"{node} is targeted during {work}");
             var duration = TimeSpan.FromSeconds(incident.Random.NextBetween(2, 6));
-            incident.Run.Schedule.Strike(incident, incident.Choose(Troubles.Kill, Troubles.Isolation), node, duration);
+            incident.Run.Schedule.Strike(incident, incident.Choose(Faults.Kill, Faults.Isolation), node, duration);
         }
     }
 
@@ -66,7 +66,7 @@ internal static class Faults
     public static void KillAfterEachStart(Incident incident)
     {
         var lifetime = TimeSpan.FromSeconds(incident.Random.NextBetween(1, 4));
-        incident.Detail = $"it dies {Story.Format(lifetime)} after each start";
+        incident.Detail = $"it dies {RunTrace.Format(lifetime)} after each start";
         incident.OnTick = () =>
         {
             if (incident.Process.Uptime >= lifetime) incident.Process.Kill();
@@ -141,7 +141,7 @@ internal static class Faults
     public static void SlowDownHandshakes(Incident incident)
     {
         incident.Process.HandshakeTime = TimeSpan.FromSeconds(incident.Random.NextBetween(0.2, 3));
-        incident.Detail = $"{Story.Format(incident.Process.HandshakeTime)} each";
+        incident.Detail = $"{RunTrace.Format(incident.Process.HandshakeTime)} each";
         incident.Process.ResetConnections();
         incident.OnEnd(() => incident.Process.HandshakeTime = TimeSpan.Zero);
     }
@@ -169,7 +169,7 @@ internal static class Faults
     public static void SlowDownDisk(Incident incident)
     {
         var latency = TimeSpan.FromSeconds(incident.Choose(0.1, 1.2, 25));
-        incident.Detail = $"{Story.Format(latency)} for each write";
+        incident.Detail = $"{RunTrace.Format(latency)} for each write";
         incident.Cluster.SlowDownStorage(incident.Process.Node, latency);
         incident.OnEnd(() => incident.Cluster.SlowDownStorage(incident.Process.Node, TimeSpan.Zero));
         incident.Aftermath = latency;
@@ -188,7 +188,7 @@ internal static class Faults
     public static void SetClock(Incident incident)
     {
         var (error, isAhead) = (TimeSpan.FromSeconds(incident.Choose(10, 3_600, 86_400)), incident.Random.NextBool(0.5));
-        incident.Detail = $"{Story.Format(error)} {(isAhead ? "ahead" : "behind")}";
+        incident.Detail = $"{RunTrace.Format(error)} {(isAhead ? "ahead" : "behind")}";
         incident.Cluster.SetWallClockOffset(incident.Process.Node, isAhead ? error : -error);
         incident.OnTick = () => incident.MustBeReported = HasStateMachine(incident.Process);       // other nodes do not use the date
         incident.OnEnd(() => incident.Cluster.SetWallClockOffset(incident.Process.Node, TimeSpan.Zero));
@@ -218,7 +218,7 @@ internal static class Faults
         { Compaction.Incoming.IsSome: true } => "the receipt of a snapshot",
         { Role: not Role.Leader } => null,
         { Configuration: ClusterConfiguration.Joint } => "a joint configuration",
-        { Role: Role.Leader { Requests.FinalTrial: not null } } => "the trial of an upgrade",
+        { Role: Role.Leader { Requests.FinalTrial: not null } } => "the dry run of an upgrade",
         { Role: Role.Leader { Requests.Transfer.IsSome: true } } => "a transfer",
         { Role: Role.Leader { Requests.Change.IsSome: true } } => "a change of members",
         _ => null,

@@ -1,27 +1,27 @@
 namespace RxRaft.Testing;
 
-/// <summary>A kind of fault, or a procedure of an operator, that a seed may choose. <see cref="Troubles"/> has the built-in ones.</summary>
-public sealed record Trouble
+/// <summary>A kind of fault, or a procedure of an operator, that a seed may choose. <see cref="Faults"/> has the built-in ones.</summary>
+public sealed record Fault
 {
-    /// <summary>Creates a trouble of the application, such as a store that is down. It usually takes 1 to 25 s.</summary>
-    /// <param name="name">Its name in stories and statistics.</param>
+    /// <summary>Creates a fault of the application, such as a store that is down. It usually takes 1 to 25 s.</summary>
+    /// <param name="name">Its name in traces and statistics.</param>
     /// <param name="begin">Breaks a fake, and passes the repair to <see cref="Incident.OnEnd"/>.</param>
     /// <exception cref="ArgumentException">The name is empty.</exception>
-    public Trouble(string name, Action<Incident> begin)
+    public Fault(string name, Action<Incident> begin)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
         ArgumentNullException.ThrowIfNull(begin);
         (Name, Begin) = (name, begin);
     }
 
-    /// <summary>Identifies it: troubles with the same name are equal.</summary>
+    /// <summary>Identifies it: faults with the same name are equal.</summary>
     public string Name { get; init; }
 
     /// <summary>Selects the processes from which each incident takes one. By default null: it affects no single process.</summary>
     public Func<SwarmProcess, bool>? Targets { get; init; }
 
-    /// <summary>Whether it may continue while progress is judged. By default false.</summary>
-    /// <remarks>With <see cref="Targets"/>, enough processes stay healthy. Without them, the rules must allow for the trouble.</remarks>
+    /// <summary>Whether it may continue while liveness is checked. By default false.</summary>
+    /// <remarks>With <see cref="Targets"/>, enough processes stay healthy. Without them, the rules must allow for the fault.</remarks>
     public bool CanLast { get; init; }
 
     /// <summary>How likely a seed chooses it, relative to others. By default 1.</summary>
@@ -32,20 +32,20 @@ public sealed record Trouble
         init => field = value > 0 ? value : throw new ArgumentOutOfRangeException(nameof(Weight), value, "It must be above 0");
     } = 1;
 
-    /// <summary>The alarms whose remedy is to end this trouble, such as <see cref="AlarmKind.OutboxStuck"/>. By default none.</summary>
+    /// <summary>The alarms whose remedy is to end this fault, such as <see cref="AlarmKind.OutboxStuck"/>. By default none.</summary>
     public IReadOnlyList<AlarmKind> Alarms { get; init; } = [];
 
     internal Action<Incident> Begin { get; }
 
-    /// <summary>Whether <see cref="Begin"/> is the whole trouble, and advances the time. An operator does one at a time.</summary>
+    /// <summary>Whether <see cref="Begin"/> is the whole fault, and advances the time. An operator does one at a time.</summary>
     internal bool IsProcedure { get; init; }
 
     internal bool NeedsSpareNode { get; init; }
 
     internal Func<SwarmDefinition, bool> IsPossible { get; init; } = _ => true;
 
-    /// <summary>Compares the names, so a trouble with another <see cref="Weight"/> is still the same one.</summary>
-    public bool Equals(Trouble? other) => Name == other?.Name;
+    /// <summary>Compares the names, so a fault with another <see cref="Weight"/> is still the same one.</summary>
+    public bool Equals(Fault? other) => Name == other?.Name;
 
     /// <inheritdoc/>
     public override int GetHashCode() => Name.GetHashCode(StringComparison.Ordinal);

@@ -10,7 +10,7 @@ internal sealed class Operator(SwarmRun run)
     private const string Rule = "the operator's procedures succeed";
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15), StepLimit = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>A change of members gets 25 rounds of writes, and each counts for up to a minute after a slow disk.</summary>
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromMinutes(30);
@@ -33,7 +33,7 @@ internal sealed class Operator(SwarmRun run)
         var suspects = Site.Elections.Select(election => election.Node).Concat(Site.Incidents.Select(earlier => earlier.Target))
             .OfType<SwarmProcess>().Where(node => node != Site.Leader && Site.Members.Except(truth.Unavailable).Contains(node)).ToList();
         NodeId? target = suspects is [] || incident.Random.NextBool(0.2) ? null : incident.Choose<SwarmProcess>(suspects).Node;
-        var isRequired = incident.Plan.Phase == TroublePhase.AfterJudgement && truth.MustServe;
+        var isRequired = incident.Plan.Phase == FaultPhase.AfterCheck && truth.MustServe;
         if (isRequired) RequireAt(Site.Members.Find(truth.IsWell)!, "transfer the leadership", Request);
         else TryAtAnyNode(Request);
 
@@ -45,7 +45,7 @@ internal sealed class Operator(SwarmRun run)
         if (Site.Leader is not { } leader) return;
 
         var target = incident.Choose<SwarmProcess>(Site.Members.FindAll(node => node != leader));
-        run.Story.Add($"{target} is cut off, and {leader} is told to transfer to it");
+        run.Trace.Add($"{target} is cut off, and {leader} is told to transfer to it");
         target.Isolate();
         run.Wait(TimeSpan.FromSeconds(incident.Random.NextBetween(0, 1.5)));        // it may lack entries then
         Try(leader, operations => operations.TransferLeadershipAsync(target.Node));
@@ -58,12 +58,12 @@ internal sealed class Operator(SwarmRun run)
         if (!TryAtAnyNode(async operations => leases = await ListLeasesAsync(operations)) || leases is []) return;
 
         var lease = incident.Choose<(string Part, LeaseId Id)>(leases);
-        run.Story.Add($"the operator revokes a lease in the part '{lease.Part}'");
+        run.Trace.Add($"the operator revokes a lease in the part '{lease.Part}'");
         if (TryAtAnyNode(operations => operations.RevokeLeaseAsync(lease.Part, lease.Id)))
             Require("end a lease", async operations => Demand(!(await ListLeasesAsync(operations)).Contains(lease), "it is still listed"));
     }
 
-    /// <summary>Makes the everyday requests that a sick minority must not block.</summary>
+    /// <summary>Makes the everyday requests that an unhealthy minority must not block.</summary>
     public void RequireRoutineOfMajority()
     {
         var truth = new ClusterTruth(Site);
@@ -73,19 +73,19 @@ internal sealed class Operator(SwarmRun run)
         RequireAt(node, "take a backup with a healthy majority", async operations => (await operations.CreateBackupAsync()).Dispose());
     }
 
-    /// <summary>Makes the everyday requests when all troubles are over. One may have left something behind that blocks them.</summary>
+    /// <summary>Makes the everyday requests when all faults are over. One may have left something behind that blocks them.</summary>
     public void RequireRoutineOfAll()
     {
-        var troubles = Site.Swarm.Definition.Troubles;
-        run.Story.Add("the operator tries the everyday requests");
-        if (troubles.Contains(Troubles.Snapshots))
+        var faults = Site.Swarm.Definition.Faults;
+        run.Trace.Add("the operator tries the everyday requests");
+        if (faults.Contains(Faults.Snapshots))
             foreach (var node in Site.Members) RequireAt(node, $"take a snapshot at {node}", operations => operations.TakeSnapshotAsync());
         if (run.Rollout.IsUpgraded)
         {
             Require("finish the upgrade", operations => operations.FinishUpgradeAsync());
             RequireStatus("see the end of the upgrade", status => status.UpgradeDescription is null && !Rollout.HasLowerLevel(status));
         }
-        if (!troubles.Contains(Troubles.MemberChange) || Site.Members.Count < 3) return;
+        if (!faults.Contains(Faults.MemberChange) || Site.Members.Count < 3) return;
 
         var voter = Site.Members[0];
         Require($"demote {voter}", operations => operations.AddLearnerAsync(voter.Node));
@@ -97,7 +97,7 @@ internal sealed class Operator(SwarmRun run)
     {
         WhileStopped([process], change ?? (() => { }));
         run.WaitUntil(() => process.IsServing, Patience);
-        run.Wait(RetryPause);
+        run.Wait(RetryDelay);
     }
 
     public void RestartAll() => WhileStopped(Site.Deployed, () => run.Wait(TimeSpan.FromSeconds(5)));
@@ -119,7 +119,7 @@ internal sealed class Operator(SwarmRun run)
     {
         var old = incident.Choose<SwarmProcess>(Site.Members);
         var spare = Site.Processes.Single(process => !process.IsDeployed);
-        run.Story.Add($"the operator adds {spare}, and removes {old}");
+        run.Trace.Add($"the operator adds {spare}, and removes {old}");
         (spare.HasNextRelease, spare.FeatureLevelLimit) = (old.HasNextRelease, old.FeatureLevelLimit);
         if (incident.Random.NextBool(0.4)) AddStoppedNode(spare);
         spare.IsDeployed = true;
@@ -127,7 +127,7 @@ internal sealed class Operator(SwarmRun run)
         Require($"add {spare}", operations => operations.AddMemberAsync(spare.Node));
         if (Site.Members.Count > 3 && incident.Random.NextBool(0.3))
         {
-            run.Story.Add($"{old} is gone for good");
+            run.Trace.Add($"{old} is gone for good");
             old.IsDeployed = false;
             old.Crash();
         }
@@ -172,7 +172,7 @@ internal sealed class Operator(SwarmRun run)
         if (!RetryWithRepair(() => TryAtAnyNode(request) || unless?.Invoke() == true, StepLimit)) Fail(step);
     }
 
-    /// <summary>Repeats a request at a node that has no troubles.</summary>
+    /// <summary>Repeats a request at a node that has no faults.</summary>
     /// <inheritdoc cref="Require"/>
     public void RequireAt(SwarmProcess node, string step, Func<RaftOperations, Task> request)
     {
@@ -194,7 +194,7 @@ internal sealed class Operator(SwarmRun run)
     /// <summary>Waits for the alarm that calls the operator, or ends the run.</summary>
     public void RequireAlarm(SwarmProcess node, AlarmKind alarm)
     {
-        if (!RetryWithRepair(() => node.Has(alarm), StepLimit)) run.Abort(SwarmJudge.Honesty, $"{alarm} is raised", $"{node} lacks it");
+        if (!RetryWithRepair(() => node.Has(alarm), StepLimit)) run.Abort(RuleKind.Monitoring, $"{alarm} is raised", $"{node} lacks it");
     }
 
     private static void Demand(bool holds, string problem)
@@ -216,7 +216,7 @@ internal sealed class Operator(SwarmRun run)
 
     private void AddStoppedNode(SwarmProcess spare)
     {
-        run.Story.Add($"{spare} has not been started");
+        run.Trace.Add($"{spare} has not been started");
         TryAtAnyNode(operations => operations.AddMemberAsync(spare.Node));
         Require($"give up on {spare}", async operations =>
         {
@@ -225,7 +225,7 @@ internal sealed class Operator(SwarmRun run)
         });
     }
 
-    private void Fail(string step) => run.Abort(SwarmJudge.Progress, Rule, $"the operator cannot {step}: {lastProblem}");
+    private void Fail(string step) => run.Abort(RuleKind.Liveness, Rule, $"the operator cannot {step}: {lastProblem}");
 
     private bool RetryWithRepair(Func<bool> attempt, TimeSpan limitAfterRepair)
     {
@@ -237,7 +237,7 @@ internal sealed class Operator(SwarmRun run)
 
     private bool Repeat(Func<bool> attempt, TimeSpan limit)
     {
-        for (var end = run.Now + limit; !attempt(); run.Wait(RetryPause))
+        for (var end = run.Now + limit; !attempt(); run.Wait(RetryDelay))
             if (run.Now >= end) return false;
         return true;
     }

@@ -10,13 +10,13 @@ internal static class Disasters
     /// <summary>Shorter than a lease, so that the holders of the old cluster are still at work.</summary>
     private static readonly TimeSpan Downtime = TimeSpan.FromSeconds(1);
 
-    private static readonly TimeSpan CopyLifetime = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan CloneLifetime = TimeSpan.FromSeconds(15);
 
     public static void DamageSnapshot(Incident incident)
     {
         var (run, node) = (incident.Run, ChooseMember(incident));
         run.Operator.TakeSnapshots();
-        run.Story.Add($"a bit flips in the snapshot of {node}");
+        run.Trace.Add($"a bit flips in the snapshot of {node}");
         node.Storage.DamageSnapshot();
         if (incident.Random.NextBool(0.5)) node.Kill();
         else CheckFiles(node);
@@ -25,7 +25,7 @@ internal static class Disasters
     public static void DamageLog(Incident incident)
     {
         var (run, node) = (incident.Run, ChooseMember(incident));
-        run.Story.Add($"a bit flips in the log of {node}");
+        run.Trace.Add($"a bit flips in the log of {node}");
         node.Storage.DamageLog();
         CheckFiles(node);
         run.Operator.RequireAlarm(node, AlarmKind.LogDamaged);
@@ -36,7 +36,7 @@ internal static class Disasters
     public static void LoseDisk(Incident incident)
     {
         var node = ChooseMember(incident);
-        incident.Run.Story.Add($"{node} loses its disk");
+        incident.Run.Trace.Add($"{node} loses its disk");
         node.Crash();
         incident.Run.Operator.ReplaceDisk(node);
     }
@@ -46,38 +46,38 @@ internal static class Disasters
         var (run, first, takenAt) = (incident.Run, ChooseMember(incident), incident.Run.Now);
         var backup = TakeBackup(run);
         run.Wait(TimeSpan.FromSeconds(incident.Random.NextBetween(0, 10)));
-        run.Story.Add($"the operator stops all nodes, and restores the backup at {first}");
+        run.Trace.Add($"the operator stops all nodes, and restores the backup at {first}");
         Replace(incident, first, () => backup, lostSince: takenAt);
     }
 
     public static void Recover(Incident incident)
     {
         var (run, survivor) = (incident.Run, ChooseMember(incident));
-        run.Story.Add($"all nodes but {survivor} lose their disks");
+        run.Trace.Add($"all nodes but {survivor} lose their disks");
         foreach (var lost in run.Site.Members.Except([survivor])) lost.Crash();
 
         // The survivor may be behind by any time.
         Replace(incident, survivor, () => incident.Cluster.BackUpStorage(survivor.Node), lostSince: TimeSpan.Zero);
     }
 
-    public static void Copy(Incident incident)
+    public static void Clone(Incident incident)
     {
         var run = incident.Run;
         var backup = TakeBackup(run);
-        var copy = run.AddStaging(incident.Random);
-        var node = copy.Processes[0];
+        var clone = run.AddStaging(incident.Random);
+        var node = clone.Processes[0];
         node.FeatureLevelLimit = run.Site.Members[0].FeatureLevelLimit;
-        Found(copy, node, backup, incident.Random, isCopy: true);
+        Found(clone, node, backup, incident.Random, isCopy: true);
 
-        incident.OnTick = () => run.CheckSafety(copy.Swarm.Definition.CopyInvariants);
-        run.Operator.RequireAt(node, "read the copy", async operations => (await operations.CreateBackupAsync()).Dispose());
-        run.Wait(CopyLifetime);
+        incident.OnTick = () => run.CheckSafety(clone.Swarm.Definition.CloneInvariants);
+        run.Operator.RequireAt(node, "read the clone", async operations => (await operations.CreateBackupAsync()).Dispose());
+        run.Wait(CloneLifetime);
         incident.OnTick = null;
 
-        run.Operator.RequireAt(node, "start the outbox of the copy", operations => operations.StartOutboxAsync());
-        if (!run.WaitUntil(() => !node.Has(AlarmKind.OutboxPaused), CopyLifetime))
-            run.Story.Fail(SwarmJudge.Honesty, $"the remedy for {AlarmKind.OutboxPaused} works", "the copy still has that alarm");
-        run.Story.Alarms.AddRange(copy.Story.Alarms);
+        run.Operator.RequireAt(node, "start the outbox of the clone", operations => operations.StartOutboxAsync());
+        if (!run.WaitUntil(() => !node.Has(AlarmKind.OutboxPaused), CloneLifetime))
+            run.Trace.Fail(RuleKind.Monitoring, $"the remedy for {AlarmKind.OutboxPaused} works", "the clone still has that alarm");
+        run.Trace.Alarms.AddRange(clone.Trace.Alarms);
         node.IsDeployed = false;
         node.Kill();
     }
@@ -112,7 +112,7 @@ internal static class Disasters
         var (run, members) = (incident.Run, incident.Run.Site.Members);
         run.Operator.UpdatePeers();
         var stopsClients = incident.Random.NextBool(0.4);
-        if (stopsClients) run.Story.Add("the clients stop too");
+        if (stopsClients) run.Trace.Add("the clients stop too");
         run.Operator.WhileStopped(stopsClients ? run.Site.Deployed : members, () =>
         {
             run.Wait(Downtime);
@@ -126,7 +126,7 @@ internal static class Disasters
     /// <summary>A majority must serve by itself, and a single node after the operator's word.</summary>
     private static void StartOnly(SwarmRun run, SwarmProcess first, int count)
     {
-        run.Story.Add($"the operator starts {count} of the nodes");
+        run.Trace.Add($"the operator starts {count} of the nodes");
         run.Operator.WhileStopped([.. run.Site.Members.Except([first]).Skip(count - 1)], () =>
         {
             if (count == 1)

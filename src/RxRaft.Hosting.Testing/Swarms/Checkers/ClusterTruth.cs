@@ -2,7 +2,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace RxRaft.Testing;
 
-/// <summary>What the current troubles mean for the cluster, once it has adapted to them. See operations/monitoring.md.</summary>
+/// <summary>What the current faults mean for the cluster, once it has adapted to them. See operations/monitoring.md.</summary>
 /// <remarks>Some processes are neither well nor unavailable for certain, such as one with a slow disk or in a crash loop.</remarks>
 internal sealed class ClusterTruth(Site site)
 {
@@ -39,7 +39,7 @@ internal sealed class ClusterTruth(Site site)
     public HealthStatus GetWorstReadiness(SwarmProcess process) =>
         MustServe && IsWell(process) ? GetBestReadiness(process) : HealthStatus.Unhealthy;
 
-    /// <remarks>A state machine without work does not stall. So this takes the alarms, which have a judge of their own.</remarks>
+    /// <remarks>A state machine without work does not stall. So this takes the alarms, which have a checker of their own.</remarks>
     private static bool HasStoppedApplying(SwarmProcess process) =>
         process.Has(AlarmKind.StateMachineStalled) || process.Has(AlarmKind.ApplyStopped);
 
@@ -48,6 +48,6 @@ internal sealed class ClusterTruth(Site site)
     private bool IsUnavailable(SwarmProcess node) => !node.IsEnabled || IsCutOff(node) || IsShortOfSpace(node) || HasStoppedApplying(node);
 
     private bool IsCutOff(SwarmProcess process) =>
-        process is { IsEnabled: false, IsRunning: false } || process.Has(Troubles.Pause) || process.Has(Troubles.Partition)
-        || (process.Has(Troubles.Isolation) && (!process.IsNode || site.Members.Count > 1));
+        process is { IsEnabled: false, IsRunning: false } || process.Has(Faults.Pause) || process.Has(Faults.Partition)
+        || (process.Has(Faults.Isolation) && (!process.IsNode || site.Members.Count > 1));
 }

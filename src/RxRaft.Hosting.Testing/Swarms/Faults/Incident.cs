@@ -1,11 +1,11 @@
 namespace RxRaft.Testing;
 
-/// <summary>One occurrence of a <see cref="Testing.Trouble"/>.</summary>
+/// <summary>One occurrence of a <see cref="Testing.Fault"/>.</summary>
 public sealed class Incident
 {
     private Action? repair;
 
-    internal Incident(SwarmRun run, PlannedTrouble plan, SwarmProcess? target, SeededRandom random)
+    internal Incident(SwarmRun run, PlannedFault plan, SwarmProcess? target, SeededRandom random)
     {
         (Run, Plan, Target, Random) = (run, plan, target, random);
         StartedAt = run.Now;
@@ -13,14 +13,14 @@ public sealed class Incident
     }
 
     /// <summary>Its kind.</summary>
-    public Trouble Trouble => Plan.Trouble;
+    public Fault Fault => Plan.Fault;
 
     /// <summary>The process that it affects.</summary>
-    /// <exception cref="InvalidOperationException">The trouble has no <see cref="Trouble.Targets"/>.</exception>
+    /// <exception cref="InvalidOperationException">The fault has no <see cref="Fault.Targets"/>.</exception>
     public SwarmProcess Process =>
-        Target ?? throw new InvalidOperationException($"The trouble \"{Trouble}\" affects no process: set its {nameof(Trouble.Targets)}");
+        Target ?? throw new InvalidOperationException($"The fault \"{Fault}\" affects no process: set its {nameof(Fault.Targets)}");
 
-    /// <summary>Random numbers that stay the same when other troubles are left out.</summary>
+    /// <summary>Random numbers that stay the same when other faults are left out.</summary>
     public SeededRandom Random { get; }
 
     /// <summary>The <see cref="Swarm.Now"/> at its beginning.</summary>
@@ -32,12 +32,12 @@ public sealed class Incident
     /// <summary>Whether it has not ended yet.</summary>
     public bool IsActive => EndedAt == TimeSpan.MaxValue;
 
-    /// <summary>What the story says in addition to its name and process. Set it at the beginning. By default empty.</summary>
+    /// <summary>What the trace says in addition to its name and process. Set it at the beginning. By default empty.</summary>
     public string Detail { get; set; } = "";
 
     internal SwarmRun Run { get; }
 
-    internal PlannedTrouble Plan { get; }
+    internal PlannedFault Plan { get; }
 
     internal SwarmProcess? Target { get; }
 
@@ -50,7 +50,7 @@ public sealed class Incident
     /// <summary>Whether the cluster can take one failure less than it promises, so that an operator must learn of it.</summary>
     internal bool MustBeReported { get; set; }
 
-    /// <summary>For how long the machine may still be sick after the end, as with a slow write that has already started.</summary>
+    /// <summary>For how long the machine may still be unhealthy after the end, as with a slow write that has already started.</summary>
     internal TimeSpan Aftermath { get; set; }
 
     /// <summary>The end of its <see cref="Aftermath"/>; <see cref="TimeSpan.MaxValue"/> while it lasts.</summary>
@@ -63,7 +63,7 @@ public sealed class Incident
 
     internal SimulatedCluster Cluster => Run.Site.Cluster;
 
-    /// <summary>Adds an action that undoes the trouble. It is not called if the run ends first.</summary>
+    /// <summary>Adds an action that undoes the fault. It is not called if the run ends first.</summary>
     public void OnEnd(Action repair)
     {
         ArgumentNullException.ThrowIfNull(repair);
@@ -71,7 +71,7 @@ public sealed class Incident
     }
 
     /// <summary>Returns a text such as <c>pause at client 2</c>.</summary>
-    public override string ToString() => Target is null ? Trouble.Name : $"{Trouble} at {Target}";
+    public override string ToString() => Target is null ? Fault.Name : $"{Fault} at {Target}";
 
     internal bool Affects(SwarmProcess process) => IsActive && (Target == process || Bystander == process);
 
@@ -82,7 +82,7 @@ public sealed class Incident
         if (!IsActive) return;
 
         EndedAt = Run.Now;
-        Run.Story.Add($"end of {this}");
+        Run.Trace.Add($"end of {this}");
         repair?.Invoke();
     }
 }

@@ -1,0 +1,89 @@
+using RxRaft.Protocol;
+
+namespace RxRaft.Testing;
+
+/// <summary>A fault that a seed has chosen. Its process is chosen when it begins, because the leader is not known before.</summary>
+/// <param name="At">The time since all processes have started.</param>
+/// <param name="Duration">Null if it lasts until it is healed.</param>
+internal sealed record PlannedFault(Fault Fault, TimeSpan At, TimeSpan? Duration, ulong Seed)
+{
+    private const int MaxKinds = 7, MaxRepetitions = 3;
+
+    /// <summary>What many seeds get in addition, because it costs little and shows what the other faults would hide.</summary>
+    private static readonly (Fault Fault, FaultPhase Phase, double Probability, int? Seconds)[] Extras =
+    [
+        (Faults.TargetedAtRaft, FaultPhase.First, 0.5, null),
+        (Faults.RevokedLease, FaultPhase.Last, 0.1, null),
+        (Faults.AllDisksFull, FaultPhase.Last, 0.15, 16),
+        (Faults.FailedTransfer, FaultPhase.Last, 0.15, null),
+        (Faults.Hiccup, FaultPhase.Last, 0.4, 2),
+        (Faults.SlowDisk, FaultPhase.AfterCheck, 0.08, 18),
+        (Faults.FullDisk, FaultPhase.AfterCheck, 0.04, 18),
+        (Faults.StalledApply, FaultPhase.AfterCheck, 0.04, 18),
+        (Faults.LeadershipTransfer, FaultPhase.AfterCheck, 0.7, null),
+        (Faults.Kill, FaultPhase.AfterCheck, 0.3, 0),
+    ];
+
+    /// <summary>Its position in the whole plan.</summary>
+    public int Number { get; private init; }
+
+    /// <summary>Its time has a meaning only in the main phase.</summary>
+    public FaultPhase Phase { get; private init; }
+
+    /// <summary>How likely it goes for the leader. Otherwise all processes have the same chance.</summary>
+    public double LeaderProbability => Phase == FaultPhase.AfterCheck && Fault != Faults.Kill ? 1 : 0.25;
+
+    /// <summary>Returns the plan of a seed, in the order of time.</summary>
+    /// <remarks>Each kind has its own random numbers. So a new kind changes only the plans that choose it.</remarks>
+    public static List<PlannedFault> Choose(ulong seed, SwarmDefinition definition)
+    {
+        var kindCount = 1 + CreateRandom(seed, "").NextInt(MaxKinds);
+        return [.. definition.Faults
+            .Where(fault => fault.IsPossible(definition))
+            .Select(fault => (Fault: fault, Random: CreateRandom(seed, fault.Name)))
+            .OrderBy(kind => kind.Random.NextBetween(0, 1) / kind.Fault.Weight)
+            .Take(kindCount)
+            .SelectMany(kind => ChooseTimes(kind.Fault, kind.Random.Fork()))
+            .OrderBy(planned => planned.At)
+            .Concat(ChooseExtras(seed, definition))
+            .Select((planned, number) => planned with { Number = number })];
+    }
+
+    private static IEnumerable<PlannedFault> ChooseExtras(ulong seed, SwarmDefinition definition) =>
+        from extra in Extras
+        join fault in definition.Faults on extra.Fault equals fault         // the test may have changed its targets
+        let random = CreateRandom(seed, $"extra {fault}")
+        where fault.IsPossible(definition) && random.NextBool(extra.Probability)
+        let duration = extra.Seconds * TimeSpan.FromSeconds(1)
+        select new PlannedFault(fault, At: default, duration, random.NextUInt64()) { Phase = extra.Phase };
+
+    private static SeededRandom CreateRandom(ulong seed, string name) =>
+        new(name.Aggregate(Randomness.Mix(~seed), (hash, letter) => Randomness.Mix(hash ^ letter)));
+
+    private static IEnumerable<PlannedFault> ChooseTimes(Fault fault, SeededRandom random)
+    {
+        for (var count = fault.IsProcedure ? 1 : 1 + random.NextInt(MaxRepetitions); count > 0; count--)
+        {
+            var at = TimeSpan.FromSeconds(random.NextBetween(1, 50));
+
+            // Most outlast a lease with the default lifetime of 10 s.
+            var duration = TimeSpan.FromSeconds(random.NextBool(0.4) ? random.NextBetween(1, 10) : random.NextBetween(10, 25));
+            var lasts = random.NextBool(0.4) && fault.CanLast;
+            yield return new(fault, at, lasts || fault.IsProcedure ? null : duration, random.NextUInt64());
+        }
+    }
+}
+
+internal enum FaultPhase
+{
+    Main,
+
+    /// <summary>Before the main phase, and until its end.</summary>
+    First,
+
+    /// <summary>For faults that the leader survives. Any later election or restart would repair what they have left behind.</summary>
+    Last,
+
+    /// <summary>Some damage shows only when a leader becomes unhealthy, when a node leads again, or when a lease has to expire.</summary>
+    AfterCheck,
+}
