@@ -11,7 +11,7 @@ jobs:
   run:
     runs-on: ubuntu-latest
     timeout-minutes: 350
-    # The scripts in .ci/platforms need the packages of Debian, and the right to create namespaces.
+    # The scripts in .ci/platforms need the packages of Debian, and the permission to create namespaces.
     container:
       image: debian:12
       options: --privileged --init

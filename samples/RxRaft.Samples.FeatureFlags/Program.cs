@@ -1,6 +1,6 @@
 using FeatureFlags;
 
-// A deployment configures one replica. Without that configuration, this is a trial on one machine.
+// A deployment configures one replica. Without that configuration, this is a demo on one machine.
 var settings = new ConfigurationBuilder().AddEnvironmentVariables().AddCommandLine(args).Build();
 var replica = settings.GetValue<int?>("Replica");
 if (replica is null && settings["Raft:Listen"] is null) return await LocalReplicas.RunAllAsync(args);

@@ -26,7 +26,7 @@ internal static class OrderService
         builder.Services.AddShop<MailSender>(builder.Configuration);
         builder.Services.AddOpenTelemetry().WithMetrics(metrics => metrics.AddMeter("RxRaft").AddPrometheusExporter());
 
-        // Only for a trial on this machine. The sample RxRaft.Samples.FeatureFlags shows how to authenticate operators.
+        // Only for a demo on this machine. The sample RxRaft.Samples.FeatureFlags shows how to authenticate operators.
         var allowsOperators = builder.Configuration.GetValue<bool>("AllowOperators");
         builder.Services.AddAuthorizationBuilder()
             .AddPolicy("local", policy => policy.RequireAssertion(context => context.Resource is HttpContext http && IsLocal(http)));

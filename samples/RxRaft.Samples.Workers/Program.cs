@@ -5,7 +5,7 @@ if (settings["Role"] is not { } role) return await ControlPage.RunAsync(settings
 
 var host = role == "node" ? Hosts.CreateNode(args) : Hosts.CreateWorker(args);
 
-// Only for the trial: the end of the input has the effect of SIGTERM, and leaves no process behind if the parent is killed.
+// Only for the demo: the end of the input has the effect of SIGTERM, and leaves no process behind if the parent is killed.
 var lifetime = host.Services.GetRequiredService<IHostApplicationLifetime>();
 new Thread(() =>
 {

@@ -112,7 +112,7 @@ public static class Raft
         Input.TrustStorage(var request) => RestoredStorage.OnTrustStorage(state, request),
         Input.EndPause(var request, var pause) => Membership.OnEndPause(state, request, pause),
         Input.FinishUpgrade(var request) => Upgrades.OnFinishUpgrade(state, request),
-        Input.UpgradeTried trial => Upgrades.OnUpgradeTried(state, trial),
+        Input.UpgradeTried dryRun => Upgrades.OnUpgradeTried(state, dryRun),
         Input.PartRequested(var part) => Upgrades.OnPartRequested(state, part),
         Input.TakeSnapshot(var request) => SnapshotRequests.OnTakeSnapshot(state, request),
         Input.ForeignPeerFound(var peer) => Identification.OnForeignPeerFound(state, peer),

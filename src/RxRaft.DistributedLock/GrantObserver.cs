@@ -10,17 +10,17 @@ namespace RxRaft.DistributedLock;
 internal sealed class GrantObserver
 {
     /// <summary>The time until an observation is repeated after a failure, and until it ends without waiters.</summary>
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan Delay = TimeSpan.FromMilliseconds(500);
 
     private readonly ConcurrentDictionary<long, LeaseHandle> expected = [];
     private readonly IObservable<Grant[]> observation;
 
     public GrantObserver(IObservable<Grant[]> grants, IScheduler scheduler) => observation = grants
-        .RetryWhen(failures => failures.SelectMany(_ => Observable.Timer(Pause, scheduler)))
+        .RetryWhen(failures => failures.SelectMany(_ => Observable.Timer(Delay, scheduler)))
         .Do(OnGrants)
         .IgnoreElements()
         .Publish()
-        .RefCount(Pause, scheduler);
+        .RefCount(Delay, scheduler);
 
     /// <summary>Adds a request before its command is sent, since the grant may be observed before the result arrives.</summary>
     public IDisposable Expect(LeaseHandle lease)

@@ -11,7 +11,7 @@ internal sealed class LockClient(LockConnection connection, LeaseKeeper keeper, 
     /// <summary>The longest time for which a cancelled attempt waits until it has left the queue.</summary>
     private static readonly TimeSpan WithdrawalTimeout = TimeSpan.FromSeconds(1);
 
-    private static readonly TimeSpan InactivePause = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan InactiveBackoff = TimeSpan.FromMilliseconds(200);
 
     private readonly GrantObserver grants = new(connection.Grants, scheduler);
     private readonly IStopwatch clock = scheduler.StartStopwatch();
@@ -107,12 +107,12 @@ internal sealed class LockClient(LockConnection connection, LeaseKeeper keeper, 
             }
             catch (RaftRequestException failure) when (failure.Failure != RequestFailure.Rejected && HasTime(deadline))
             {
-                // The client has already tried for its RequestTimeout, so this needs no pause.
+                // The client has already tried for its RequestTimeout, so this needs no backoff.
             }
             catch (RaftRequestException failure)
-                when (failure.Cause == RejectionCause.PartNotActive && HasTime(deadline - InactivePause))
+                when (failure.Cause == RejectionCause.PartNotActive && HasTime(deadline - InactiveBackoff))
             {
-                await WaitAsync(new(Continuations), clock.Elapsed + InactivePause, stop.Token).ConfigureAwait(false);
+                await WaitAsync(new(Continuations), clock.Elapsed + InactiveBackoff, stop.Token).ConfigureAwait(false);
             }
             catch (OperationCanceledException) when (stop.IsCancellationRequested)
             {

@@ -21,7 +21,7 @@ public sealed class RaftLockHandle : IDistributedSynchronizationHandle
     /// <remarks>
     /// A process can be paused between a check of <see cref="HandleLostToken"/> and a write. So send this token with each write, and let
     /// the store reject it if it has seen a higher one. Readers and holders of a semaphore each have their own token.
-    /// After all voters have lost data, tokens continue from the date: see <see cref="ProtocolOptions.MinTerm"/>. If a wrong clock takes
+    /// After all voters lose data, tokens continue from the wall clock: see <see cref="ProtocolOptions.MinTerm"/>. If a wrong clock takes
     /// them back, the cluster grants nothing to a process that has seen a higher token.
     /// </remarks>
     public long FencingToken { get; }

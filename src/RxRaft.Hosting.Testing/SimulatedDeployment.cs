@@ -8,7 +8,7 @@ namespace RxRaft.Testing;
 /// <param name="Protocol">What the test has set for the process. Its registration may override it.</param>
 internal sealed record SimulatedDeployment(string Name, IReadOnlyList<NodeId> Nodes, ProtocolOptions Protocol)
 {
-    /// <summary>Returns by how much the date of its machine is wrong at the moment.</summary>
+    /// <summary>Returns by how much the wall clock of its machine is wrong at the moment.</summary>
     public Func<TimeSpan> GetWallClockOffset { get; init; } = () => TimeSpan.Zero;
 
     public void ReplaceInClient(RaftClientOptions options)

@@ -32,7 +32,7 @@ internal sealed class SimulatedHosts(
         return hosts;
     }
 
-    public TimeSpan DateOffset => VirtualProcess.GetDateOffset(Cluster.Scheduler);
+    public TimeSpan WallClockOffset => VirtualProcess.GetWallClockOffset(Cluster.Scheduler);
 
     public INodeHost Create(SimulatedNode node) => new SimulatedHost(this, node, register);
 
@@ -46,7 +46,7 @@ internal sealed class SimulatedHosts(
 
     public void OnKilled(NodeId node) => Network.SetPower($"{node}", isOn: true);
 
-    public void AdvanceDate(TimeSpan duration)
+    public void AdvanceWallClock(TimeSpan duration)
     {
         foreach (var application in applications) application.Clock.ShortenLongWaits(duration);
     }

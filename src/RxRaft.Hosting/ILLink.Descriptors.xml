@@ -7,7 +7,7 @@
   <!-- Listed here and not in RxRaft, so that a program without a host can trim these options, and with them sockets and TLS. -->
   <assembly fullname="RxRaft">
     <type fullname="RxRaft.*Options" />
-    <type fullname="RxRaft.Transport.ClientRights" />
+    <type fullname="RxRaft.Transport.ClientPermissions" />
   </assembly>
   <assembly fullname="RxRaft.Core">
     <type fullname="RxRaft.ProtocolOptions" />

@@ -11,7 +11,7 @@ internal sealed class TableClient(
     IRaftClient<OrleansState, OrleansCommand, Answer<bool>> client, IOptions<RaftClusteringOptions> options, OrleansMetrics metrics,
     ILogger<TableClient> logger, SiloGuard? guard = null)
 {
-    private static readonly TimeSpan StartPause = TimeSpan.FromMilliseconds(250), StartLogPeriod = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan StartBackoff = TimeSpan.FromMilliseconds(250), StartLogPeriod = TimeSpan.FromSeconds(5);
 
     /// <summary>Reads linearizably.</summary>
     /// <exception cref="OrleansException">There is no answer. The message says why.</exception>
@@ -43,7 +43,7 @@ internal sealed class TableClient(
                 nextLog = clock.Elapsed + StartLogPeriod;
             }
 
-            await Task.Delay(StartPause, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(StartBackoff, cancellationToken).ConfigureAwait(false);
         }
     }
 

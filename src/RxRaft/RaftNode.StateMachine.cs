@@ -41,7 +41,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
             runtime.Threads.StateMachine, Feed, new(settings.Limits.IdempotencyLimit, keyLimit), part)
         {
             MaxVerifiedBytes = settings.Snapshots.MaxVerifiedBytes,
-            TrialMachine = AddChecks(stateMachine, runtime),
+            DryRunMachine = AddChecks(stateMachine, runtime),
             Timers = new(
                 new(sampled, runtime.Clients, runtime.View, part), runtime.View, runtime.Threads.Timers, runtime.Report,
                 problem => machines.TimerAlarm.Set(part, problem)),

@@ -44,7 +44,7 @@ restore:
   file: ""
   node: 1                 # its volume must be in the zone of the backups
 
-# With "required", no two voters share a machine. "preferred" is for a trial on fewer machines.
+# With "required", no two voters share a machine. "preferred" is for a demo on fewer machines.
 spread: required
 
 resources:

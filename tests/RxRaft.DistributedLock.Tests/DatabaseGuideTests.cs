@@ -36,7 +36,7 @@ public sealed class DatabaseGuideTests
             .AddDbContextFactory<ShopDb>(own => own.UseSqlite(connection)).AddRaft(section).AddJob<Statements>("statements", "0 3 * * *"));
         using var cluster = new SimulatedCluster(options, new TestScheduler()).Start();
         cluster.RunFor(TimeSpan.FromSeconds(5));
-        cluster.AdvanceDate(TimeSpan.FromHours(3));
+        cluster.AdvanceWallClock(TimeSpan.FromHours(3));
         cluster.RunFor(TimeSpan.FromSeconds(5));
 
         var again = new JobRun(new(db.Statements.Single().Day, TimeSpan.Zero), FencingToken: long.MaxValue);

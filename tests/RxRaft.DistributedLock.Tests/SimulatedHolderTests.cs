@@ -140,11 +140,11 @@ public sealed class SimulatedHolderTests
         using var cluster = Start();
         var client = cluster.AddClient("w1", Register);
         var first = cluster.Await(cluster.Invoke(client, AcquireAsync));
-        var sick = cluster.Nodes.First(node => node != (NodeId)cluster.Leader);
-        if (!waitsAlready) cluster.FreezeStateMachine(sick, TimeSpan.FromHours(1));
-        _ = cluster.Invoke(sick, AcquireAsync);
+        var unhealthy = cluster.Nodes.First(node => node != (NodeId)cluster.Leader);
+        if (!waitsAlready) cluster.FreezeStateMachine(unhealthy, TimeSpan.FromHours(1));
+        _ = cluster.Invoke(unhealthy, AcquireAsync);
         cluster.RunFor(Seconds(2));
-        if (waitsAlready) cluster.FreezeStateMachine(sick, TimeSpan.FromHours(1));
+        if (waitsAlready) cluster.FreezeStateMachine(unhealthy, TimeSpan.FromHours(1));
         cluster.Await(cluster.Invoke(client, _ => first.DisposeAsync().AsTask()));
 
         // The first turn waits for the grant that the follower never sees, and no later one for a new request of it.

@@ -29,7 +29,7 @@ public sealed class StateMachineTests
     {
         var table = Apply(LockTable.Empty, Acquire(1, "a"), Acquire(2, "a"));
 
-        var restored = Machine.ApplyRestore(table, isCopy: false, new() { ElapsedTime = Expiry / 2 });
+        var restored = Machine.ApplyRestore(table, isClone: false, new() { ElapsedTime = Expiry / 2 });
 
         Assert.Equal([1, 2], GetMissing(restored, Renew(Guid.Empty, [new(1, 1), new(2, 0)])));
         Assert.Equal(table.Requests, Machine.Apply(restored, Expire, new() { ElapsedTime = 1.49 * Expiry }).State.Requests);
@@ -44,7 +44,7 @@ public sealed class StateMachineTests
     {
         var earlier = Acquire(1, "a") with { Lifetime = lifetime * Expiry };
         var backup = Apply(LockTable.Empty, earlier, new LockCommand.Release(earlier.Key, Expiry));
-        var restored = Machine.ApplyRestore(Copy(Machine.StateSerializer, backup), isCopy: false, default);
+        var restored = Machine.ApplyRestore(Copy(Machine.StateSerializer, backup), isClone: false, default);
 
         var waiting = Copy(Machine.StateSerializer, Apply(restored, Acquire(2, "b"), Renew(Guid.Empty, [new(2, 0)])));
         var (table, _) = Machine.Apply(waiting, Expire, new() { ElapsedTime = 100 * Expiry });      // it serves only now
@@ -158,7 +158,7 @@ public sealed class StateMachineTests
     }
 
     [Fact]
-    public void Steady_requests_fill_the_table_to_its_limit_and_get_the_places_of_expired_ones()
+    public void Steady_requests_fill_the_table_to_its_limit_and_get_the_slots_of_expired_ones()
     {
         var small = new LockStateMachine(maxRequests: 5);
         var (table, accepted) = (LockTable.Empty, 0);

@@ -106,7 +106,7 @@ public sealed class WorkersSampleTests : IDisposable
     public void Job_deletes_old_invoices()
     {
         var last = db.Invoices.Max(invoice => invoice.Id);
-        cluster.AdvanceDate(TimeSpan.FromHours(1));
+        cluster.AdvanceWallClock(TimeSpan.FromHours(1));
         cluster.RunFor(5 * Second);
 
         Assert.True(db.Invoices.Min(invoice => invoice.Id) > last);

@@ -22,7 +22,7 @@ public sealed class JobExamples
         cluster.RunFor(TimeSpan.FromSeconds(10));       // the cluster learns of the job
         for (var night = 0; night < 7; night++)
         {
-            cluster.AdvanceDate(TimeSpan.FromDays(1));
+            cluster.AdvanceWallClock(TimeSpan.FromDays(1));
             cluster.RunFor(TimeSpan.FromSeconds(10));
         }
 

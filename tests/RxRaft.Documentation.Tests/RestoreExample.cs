@@ -6,8 +6,8 @@ namespace RxRaft.Documentation;
 public sealed class RestoreExample
 {
     [Fact]
-    public void Copy_keeps_its_jobs_but_neither_workers_nor_webhooks() => Assert.Equal(
-        new Cluster(["job"], [], null), new Scheduler().ApplyRestore(new(["job"], ["worker-1:80"], "https://shop"), isCopy: true, default),
+    public void Clone_keeps_its_jobs_but_neither_workers_nor_webhooks() => Assert.Equal(
+        new Cluster(["job"], [], null), new Scheduler().ApplyRestore(new(["job"], ["worker-1:80"], "https://shop"), isClone: true, default),
         (first, second) => first.Jobs.SequenceEqual(second.Jobs) && (first.Workers, first.Webhook) == (second.Workers, second.Webhook));
 
     private sealed record Cluster(ImmutableList<string> Jobs, ImmutableList<string> Workers, string? Webhook);
@@ -20,8 +20,8 @@ public sealed class RestoreExample
             (state with { Jobs = state.Jobs.Add(command) }, state.Jobs.Count + 1);
 
         // example
-        public override Cluster ApplyRestore(Cluster state, bool isCopy, ApplyContext context) =>
-            state with { Workers = [], Webhook = isCopy ? null : state.Webhook };       // the new workers register themselves
+        public override Cluster ApplyRestore(Cluster state, bool isClone, ApplyContext context) =>
+            state with { Workers = [], Webhook = isClone ? null : state.Webhook };       // the new workers register themselves
         // end
     }
 }

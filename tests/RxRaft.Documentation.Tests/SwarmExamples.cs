@@ -68,7 +68,7 @@ public sealed class SwarmExamples
         cluster.RunFor(TimeSpan.FromSeconds(5));        // it is midnight, and the job starts to wait for 3 o'clock
         for (var day = 0; day < 7; day++)
         {
-            cluster.AdvanceDate(TimeSpan.FromHours(day == 0 ? 3 : 24));
+            cluster.AdvanceWallClock(TimeSpan.FromHours(day == 0 ? 3 : 24));
             cluster.RunFor(TimeSpan.FromSeconds(30));   // enough for one run of the job
         }
         // end

@@ -72,7 +72,7 @@ public sealed class StateMachineTests
         ];
         var old = commands.Aggregate(machine.InitialState, (state, command) => machine.Apply(state, command, default).State);
 
-        var restored = machine.ApplyRestore(old, isCopy: false, default);
+        var restored = machine.ApplyRestore(old, isClone: false, default);
 
         Assert.Equal([(2, 0), (2, 0)], restored.Tables.Select(table => (table.Version, table.Rows.Count)).ToArray());
         Assert.Equal((old.Grains[key], old.Reminders[key]), (restored.Grains[key], restored.Reminders[key]));

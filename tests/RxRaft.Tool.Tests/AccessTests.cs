@@ -16,7 +16,7 @@ using RxRaft.Transport;
 
 namespace RxRaft.Tool;
 
-/// <summary>One node with real certificates: ada is an operator, shop has some rights, and guest is not listed.</summary>
+/// <summary>One node with real certificates: ada is an operator, shop has some permissions, and guest is not listed.</summary>
 public sealed class AccessTests : IAsyncLifetime
 {
     private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("rxraft-access-");
@@ -38,7 +38,7 @@ public sealed class AccessTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Client_can_do_only_what_its_rights_allow()
+    public async Task Client_can_do_only_what_its_permissions_allow()
     {
         await StartNodeAsync(Secured);
         await using var shop = RaftClient.Connect(GetOptions("shop"), new Flags());
@@ -161,11 +161,11 @@ public sealed class AccessTests : IAsyncLifetime
     [InlineData("Clients:Bob:IsOperator=true", "has the name 'Bob'")]
     [InlineData("Clients:bob=operator", "must be a section")]
     [InlineData("OperatorListen=8000", "write an IP address and a port")]
-    public async Task Mistake_in_the_rights_stops_the_start(string setting, string error) =>
+    public async Task Mistake_in_the_permissions_stops_the_start(string setting, string error) =>
         Assert.Contains(error, (await Assert.ThrowsAnyAsync<Exception>(() => StartNodeAsync([.. Secured, setting]))).Message);
 
     [Fact]
-    public async Task Rights_need_TLS() => Assert.Contains(
+    public async Task Permissions_need_TLS() => Assert.Contains(
         "Clients needs Tls", (await Assert.ThrowsAnyAsync<Exception>(() => StartNodeAsync(["Clients:ada:IsOperator=true"]))).Message);
 
     [Theory]

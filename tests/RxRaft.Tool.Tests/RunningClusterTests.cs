@@ -156,8 +156,8 @@ public sealed class RunningClusterTests : IAsyncLifetime
         await replicas.SetFlag(follower, "later");
         await replicas.Wipe(1, 2, 3);
 
-        (await ToolRun.Run("restore", file, "--data", replicas.GetPath(2), "--node", "2", "--cluster", "copy")).Succeeds();
-        await replicas.StartAll("Cluster=copy");
+        (await ToolRun.Run("restore", file, "--data", replicas.GetPath(2), "--node", "2", "--cluster", "clone")).Succeeds();
+        await replicas.StartAll("Cluster=clone");
 
         Assert.Equal(["a", "b"], await replicas.GetFlags(3));
     }

@@ -110,17 +110,17 @@ public sealed class SeveralAddressesTests(SingleReplica fixture) : IClassFixture
     }
 
     [Fact]
-    public async Task Restore_is_refused_while_a_member_answers_unless_it_is_a_copy()
+    public async Task Restore_is_refused_while_a_member_answers_unless_it_is_a_clone()
     {
         await File.WriteAllBytesAsync(file, backup);
         string[] restore = ["restore", file, "--node", "1", "--data"];
         var address = fixture.Replicas.GetRaftAddress(1);
 
         (await ToolRun.Run([.. restore, $"{file}.1"])).Fails(ExitCode.Refused, $"S1 answers at {address}");
-        (await ToolRun.Run([.. restore, $"{file}.1", "--cluster", "copy", "--address", $"2={address}"])).Fails(ExitCode.Refused, "S2");
+        (await ToolRun.Run([.. restore, $"{file}.1", "--cluster", "clone", "--address", $"2={address}"])).Fails(ExitCode.Refused, "S2");
         Assert.False(Path.Exists($"{file}.1"));
 
-        (await ToolRun.Run([.. restore, $"{file}.2", "--cluster", "copy"])).Succeeds("or after rxraft confirm");
+        (await ToolRun.Run([.. restore, $"{file}.2", "--cluster", "clone"])).Succeeds("or after rxraft confirm");
         (await ToolRun.Run([.. restore, $"{file}.3", "--no-probe"])).Succeeds();
         Assert.Contains(" restore ", (await ToolRun.Run("log", "--data", $"{file}.3")).Lines[^1]);
     }

@@ -36,7 +36,7 @@ internal sealed class Worker(
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(100);
     private static readonly HttpClient Http = new(new SocketsHttpHandler { UseProxy = false });
 
-    private static volatile bool isSick;
+    private static volatile bool isUnhealthy;
     private static volatile Task<int> burst = Task.FromResult(0);
 
     public static WebApplication Build(WebApplicationBuilder builder)
@@ -54,7 +54,7 @@ internal sealed class Worker(
         app.UseRaftProblems();
         app.MapGet("/is-leader", () => app.Services.GetRequiredService<RaftNode>().Status.Role is NodeRole.Leader);
         app.MapPost("/counter", IncrementAsync);
-        app.MapPost("/sick", (bool value) => isSick = value);
+        app.MapPost("/unhealthy", (bool value) => isUnhealthy = value);
         app.MapPost("/burst", (int count, IRaftClient<long, int, long> counter) => { burst = SendBurstAsync(counter, count); });
         app.MapGet("/burst", async () => burst.IsCompleted ? Results.Text($"{await burst}") : Results.Accepted());
         return app;
@@ -115,7 +115,7 @@ internal sealed class Worker(
         }
     }
 
-    private Task WriteAsync(string resource, long token) => isSick && resource != "lock"
+    private Task WriteAsync(string resource, long token) => isUnhealthy && resource != "lock"
         ? throw new IOException("This process cannot reach the store of its partitions")
         : SendAsync($"write/{resource}/{token}");
 

@@ -85,7 +85,7 @@ internal sealed class GoldenInterpreter(
         if (simulatedCluster.IsSome) throw new InvalidOperationException("there is already a cluster");
         options = options with { Step = (state, input) => applyPauses.Step(state, LastInput = input) };
 
-        // The scenarios show Raft itself, which uses no dates.
+        // The scenarios show Raft itself, which uses no wall clock.
         options = options with { CustomizeNode = node => node with { Simulation = node.Simulation with { HasWallClock = false } } };
         simulatedCluster = new SimulatedCluster(options.WithStateMachine(KeyValueStateMachine.Instance), Scheduler);
         Cluster.Events.Subscribe(onEvent);

@@ -59,7 +59,7 @@ internal sealed class OperatorAuthentication(RaftOptions options, RaftHost host,
         var (certificate, cluster) = (chain.Certificates[0], new ClusterName(options.Cluster));
         if (NodeCertificate.FindOwner(certificate, cluster) is not { } owner)
             return NodeCertificate.FindClientProblem(certificate, cluster) ?? "The certificate names no client";
-        if (!ClientRights.Find(options.Clients, owner).IsOperator)
+        if (!ClientPermissions.Find(options.Clients, owner).IsOperator)
         {
             audit.LogStranger(owner.Name, http.Connection.RemoteIpAddress);
             return $"The client '{owner.Name}' is no operator: set Clients:{owner.Name}:IsOperator at every node";

@@ -34,11 +34,11 @@ internal abstract record AdmissionEffect
 
 /// <summary>Decides which of the accepted connections may shake hands, and for how long.</summary>
 /// <remarks>
-/// If a new connection took the place of a running handshake, many clients that return at once would close each other's. So it waits.
-/// A connection that sends nothing never gets a place, and one that stalls loses it after half of the timeout if another one waits.
+/// If a new connection took the slot of a running handshake, many clients that return at once would close each other's. So it waits.
+/// A connection that sends nothing never gets a slot, and one that stalls loses it after half of the timeout if another one waits.
 /// </remarks>
-/// <param name="MaxHandshakes">The number of places.</param>
-/// <param name="MaxWaiting">The number of connections that may wait for a place, or for their first bytes.</param>
+/// <param name="MaxHandshakes">The number of slots.</param>
+/// <param name="MaxWaiting">The number of connections that may wait for a slot, or for their first bytes.</param>
 /// <param name="Timeout">The limit for the first bytes, and then again for the handshake.</param>
 internal sealed record Admission(int MaxHandshakes, int MaxWaiting, TimeSpan Timeout) : IReducer<Admission, AdmissionInput, AdmissionEffect>
 {
@@ -53,13 +53,13 @@ internal sealed record Admission(int MaxHandshakes, int MaxWaiting, TimeSpan Tim
     /// <summary>Oldest first.</summary>
     private Seq<AcceptedConnection> Running { get; init; }
 
-    /// <summary>Closed handshakes keep their places until they have left, because the check of a certificate may still run.</summary>
+    /// <summary>Closed handshakes keep their slots until they have left, because the check of a certificate may still run.</summary>
     private Seq<AcceptedConnection> Closing { get; init; }
 
-    /// <summary>Whether a connection waits for a place that is not about to become free.</summary>
+    /// <summary>Whether a connection waits for a slot that is not about to become free.</summary>
     private bool IsCrowded => Waiting.ReadyCount > Closing.Count;
 
-    public Next Step(AdmissionInput input, MonotonicTime now) => Apply(input, now).Then(state => state.FillPlace(now));
+    public Next Step(AdmissionInput input, MonotonicTime now) => Apply(input, now).Then(state => state.FillSlot(now));
 
     private Next Apply(AdmissionInput input, MonotonicTime now) => input switch
     {
@@ -80,7 +80,7 @@ internal sealed record Admission(int MaxHandshakes, int MaxWaiting, TimeSpan Tim
         return new(Remove(oldest.Id), new AdmissionEffect.Evict(oldest.Id, reason));
     }
 
-    private Next FillPlace(MonotonicTime now)
+    private Next FillSlot(MonotonicTime now)
     {
         if (Running.Count + Closing.Count >= MaxHandshakes || Waiting.ReadyCount == 0) return this;
 

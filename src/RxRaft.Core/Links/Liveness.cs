@@ -30,7 +30,7 @@ internal sealed record Traffic
     public MonotonicTime UnansweredSince { get; init; } = MonotonicTime.Never;
 }
 
-/// <summary>Judges a connection by periodic samples of its traffic: at both ends, for peers and for clients.</summary>
+/// <summary>Assesses a connection by periodic samples of its traffic: at both ends, for peers and for clients.</summary>
 /// <remarks>
 /// The operating system cannot do that. A relay acknowledges data that it never delivers, and after a partition TCP waits for seconds
 /// before it sends again. Durations are counted in samples, so that a pause of this process is no silence of the other side.

@@ -102,7 +102,7 @@ public enum AlarmKind
     OutboxStuck = 14,
 
     /// <summary>The leader does not work on its outbox: the cluster was restored under another name, and waits for an operator.</summary>
-    /// <remarks>Do nothing in a copy for tests. Otherwise run <c>rxraft start-outbox</c>.</remarks>
+    /// <remarks>Do nothing in a clone for tests. Otherwise run <c>rxraft start-outbox</c>.</remarks>
     OutboxPaused = 15,
 
     /// <summary>

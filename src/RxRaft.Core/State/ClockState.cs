@@ -14,7 +14,7 @@ public sealed record ClockState(
     /// <summary>The state of a node without a wall clock, at its start.</summary>
     public static readonly ClockState Initial = new(None, LogPosition.Zero, []);
 
-    /// <summary>The same as <see cref="WallClockStart"/> for the clock that dates commands. None before the first comparison.</summary>
+    /// <summary>Like <see cref="WallClockStart"/> for the clock that timestamps commands. None before the first comparison.</summary>
     public Option<TimeSpan> ClusterClockStart { get; init; }
 
     /// <summary>Whether <see cref="ClusterClockStart"/> comes from an agreement of a majority, and of at least two clocks.</summary>

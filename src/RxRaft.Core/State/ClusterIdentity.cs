@@ -22,7 +22,7 @@ public readonly record struct ClusterIdentity(ulong Value)
     /// <summary>Creates the identity of a cluster that takes the place of this one, with its data.</summary>
     internal ClusterIdentity CreateSuccessor(ulong random) => FromRandom(Value ^ Math.Max(1, random & uint.MaxValue));
 
-    /// <summary>Whether both clusters go back to one bootstrap or one copy for tests, through any number of restores.</summary>
+    /// <summary>Whether both clusters go back to one bootstrap or one clone for tests, through any number of restores.</summary>
     internal bool HasSameOrigin(ClusterIdentity other) => Value >> 32 == other.Value >> 32;
 }
 

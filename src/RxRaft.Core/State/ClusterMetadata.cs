@@ -54,7 +54,7 @@ public sealed record ClusterMetadata(
     public Term RestoreTerm { get; init; }
 
     /// <summary>Whether the restore at <see cref="RestoreIndex"/> has changed the name of the cluster.</summary>
-    public bool IsCopy { get; init; }
+    public bool IsClone { get; init; }
 
     /// <summary>Whether there is no cluster yet, so that the other properties have no meaning.</summary>
     public bool IsEmpty => LibraryLevel == 0;
@@ -116,7 +116,7 @@ public enum ClusterPauses
     /// <summary>Nothing is paused.</summary>
     None = 0,
 
-    /// <summary>Outboxes wait for an operator. A copy of a cluster must not send the mails of the original.</summary>
+    /// <summary>Outboxes wait for an operator. A clone of a cluster must not send the mails of the original.</summary>
     Outbox = 1,
 
     /// <summary>Commands, reads, timers and the lease wait until a majority of the listed voters has joined, or for an operator.</summary>

@@ -26,7 +26,7 @@ public sealed record LeaderRequests(
     public LevelCheck? LevelCheck { get; init; }
 
     /// <summary>The last step before feature levels rise; null at other times. Commands wait until it ends.</summary>
-    public FinalTrial? FinalTrial { get; init; }
+    public FinalDryRun? FinalDryRun { get; init; }
 
     /// <summary>An operator's request to raise the levels that are held; null if there is none.</summary>
     public PendingUpgrade? Upgrade { get; init; }
@@ -124,11 +124,11 @@ public sealed record PendingTransfer(
 [Experimental("RXRAFT001")]
 public sealed record LevelCheck(Round Round, LogIndex Index, MonotonicTime Deadline);
 
-/// <summary>The leader's trial of an upgrade, on exactly the states that all members will upgrade.</summary>
-/// <param name="Index">The entry at which the trial begins. No command follows it.</param>
+/// <summary>The leader's dry run of an upgrade, on exactly the states that all members will upgrade.</summary>
+/// <param name="Index">The entry at which the dry run begins. No command follows it.</param>
 /// <param name="Deadline">When the leader gives up, and takes commands again.</param>
 [Experimental("RXRAFT001")]
-public sealed record FinalTrial(LogIndex Index, MonotonicTime Deadline);
+public sealed record FinalDryRun(LogIndex Index, MonotonicTime Deadline);
 
 /// <summary>An operator's request to raise all levels, whatever the limits of the members are.</summary>
 /// <param name="Request">Identifies the answer.</param>

@@ -23,7 +23,7 @@ public sealed record NodeInfo(
     public IReadOnlyList<PartSupport> Parts { get; init => field = value.ToValueList(); } = DefaultParts;
 
     /// <summary>Whether the node could upgrade its states when it last tried that.</summary>
-    public UpgradeTrialResult UpgradeTrial { get; init; }
+    public UpgradeDryRunResult UpgradeDryRun { get; init; }
 
     /// <summary>The node's <see cref="ProtocolOptions.FeatureLevelLimit"/>.</summary>
     public int? FeatureLevelLimit { get; init; }

@@ -11,10 +11,10 @@ public sealed record PartSupport(string Name, int MinFeatureLevel, int MaxFeatur
     public bool IsRequested { get; init; }
 }
 
-/// <summary>The result of a node's latest trial: it calls <c>UpgradeState</c> for its states, and throws the new states away.</summary>
+/// <summary>The result of a node's latest dry run: it calls <c>UpgradeState</c> for its states, and throws the new states away.</summary>
 /// <remarks>The numbers are part of the formats of messages and storage, and must not change.</remarks>
 [Experimental("RXRAFT001")]
-public enum UpgradeTrialResult
+public enum UpgradeDryRunResult
 {
     /// <summary>There is no result yet, or nothing to try.</summary>
     None = 0,

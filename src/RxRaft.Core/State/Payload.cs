@@ -149,7 +149,7 @@ public abstract record Payload
     /// <param name="TimeSincePrevious">The time that the leader has measured since the previous command or tick; not negative.</param>
     public sealed record ClockTick(TimeSpan TimeSincePrevious) : Payload;
 
-    /// <summary>Marks the index at which all members compare their states, and repeat the trial of an upgrade.</summary>
+    /// <summary>Marks the index at which all members compare their states, and repeat the dry run of an upgrade.</summary>
     public sealed record CheckState : Payload
     {
         /// <summary>The shared instance.</summary>

@@ -73,7 +73,7 @@ public sealed record ProtocolOptions(
     /// the paper, and go back when all voters lose their data. Default: null, which means 1, and 0 in virtual time.
     /// </summary>
     /// <remarks>
-    /// That keeps the term a fencing token when all voters lose their data, or return to an older copy. It fails only if that date is
+    /// That keeps the term a fencing token when all voters lose their data, or return to an older copy. It fails only if that time is
     /// behind the highest old term. Then stop all voters, and start them with a value above that term.
     /// </remarks>
     public ulong? MinTerm { get; init; }

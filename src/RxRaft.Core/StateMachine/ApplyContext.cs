@@ -17,11 +17,11 @@ public readonly record struct ApplyContext(int FeatureLevel, TimeSpan ElapsedTim
     /// <remarks>It grows also after a restore, a recovery or a wipe of all voters: see <see cref="ProtocolOptions.MinTerm"/>.</remarks>
     public Term Term { get; init; }
 
-    /// <summary>The date at which the leader appended the command, in UTC and in whole milliseconds. For calendar deadlines.</summary>
+    /// <summary>The time at which the leader appended the command, in UTC and in whole milliseconds. For calendar deadlines.</summary>
     /// <remarks>
     /// It comes from a wall clock with which a majority of the voters agrees within 2 s, so one wrong clock of three does no harm. It can
     /// go backwards, and it advances while the whole cluster is down. Measure durations with <see cref="ElapsedTime"/>.
-    /// If the leader has seen no agreement since its start, the date may be wrong: see <see cref="AlarmKind.WallClockDisagrees"/>.
+    /// If the leader has seen no agreement since its start, the wall clock may be wrong: see <see cref="AlarmKind.WallClockDisagrees"/>.
     /// </remarks>
     public DateTimeOffset WallClock { get; init; }
 

@@ -84,9 +84,9 @@ public interface IStateMachine<TState, TCommand, TResult>
     /// Changes the state after <c>rxraft restore</c> or <c>rxraft recover</c> has made a new cluster from it. By default it stays as it is.
     /// </summary>
     /// <param name="state">The last state of the old cluster that was saved. It must not be changed.</param>
-    /// <param name="isCopy">
+    /// <param name="isClone">
     /// Whether the restore has changed the name of the cluster, so that the old one may still serve. For a state machine that becomes
-    /// active later, it is also true while the outbox of an earlier copy is paused.
+    /// active later, it is also true while the outbox of an earlier clone is paused.
     /// </param>
     /// <param name="context">The entry that marks the restore. Its two clocks are those of the last entries before it.</param>
     /// <returns>The state for the first command, timer and linearizable read of the new cluster.</returns>
@@ -96,7 +96,7 @@ public interface IStateMachine<TState, TCommand, TResult>
     /// the node stops applying until it is restarted with a corrected program.
     /// A state machine that is not active in the restored data gets one call when it becomes active, with its initial state.
     /// </remarks>
-    TState ApplyRestore(TState state, bool isCopy, ApplyContext context) => state;
+    TState ApplyRestore(TState state, bool isClone, ApplyContext context) => state;
 
     /// <summary>Returns the command that is due next, and when. By default none.</summary>
     /// <param name="state">The leader's latest state. The result must depend on nothing else.</param>
@@ -104,13 +104,13 @@ public interface IStateMachine<TState, TCommand, TResult>
     /// <para>
     /// The leader proposes the command when it is due, and never earlier. It may be applied late or twice, also after a command that has
     /// made it needless, so <see cref="Apply"/> must check what is due. After it, this method must return a later timer or none: otherwise
-    /// the leader pauses, and raises <see cref="AlarmKind.TimerStuck"/>. Timers that fell due without a leader fire in their order. A
+    /// the leader backs off, and raises <see cref="AlarmKind.TimerStuck"/>. Timers that fell due without a leader fire in their order. A
     /// timer that keeps setting itself to "now" is slowed to one command a second, and raises that alarm too.
     /// </para>
     /// <para>
     /// Runs on the thread that applies commands, after each batch of them, so it must be quick: take the first item of a sorted collection.
     /// To find further timers that are due, the leader also calls <see cref="Apply"/> in advance, sometimes with another time in the
-    /// context, and throws that state away. The trial of <see cref="UpgradeState"/> calls this method on another thread.
+    /// context, and throws that state away. The dry run of <see cref="UpgradeState"/> calls this method on another thread.
     /// </para>
     /// </remarks>
     Option<Timer<TCommand>> GetNextTimer(TState state) => None;

@@ -104,6 +104,6 @@ public enum RejectionCause
     /// <summary>A condition of a change of the settings does not hold. Read them again.</summary>
     ConditionFailed = 72,
 
-    /// <summary>The remote client lacks the right for this part, or has tried to act for another holder of a lease.</summary>
+    /// <summary>The remote client lacks the permission for this part, or has tried to act for another holder of a lease.</summary>
     NotAllowed = 80,
 }

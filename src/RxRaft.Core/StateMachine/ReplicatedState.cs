@@ -160,9 +160,9 @@ public static class ReplicatedState
         SetFeatureLevel(stateMachine, builder, level);
         if (!builder.AwaitsRestore) return None;
 
-        // A part that becomes active later may have missed several restores. The pause of the outbox shows a copy among them.
-        var isCopy = metadata.IsCopy || (!isRestore && metadata.IsPaused(ClusterPauses.Outbox));
-        builder.State = stateMachine.ApplyRestore(builder.State, isCopy, builder.Context);
+        // A part that becomes active later may have missed several restores. The pause of the outbox shows a clone among them.
+        var isClone = metadata.IsClone || (!isRestore && metadata.IsPaused(ClusterPauses.Outbox));
+        builder.State = stateMachine.ApplyRestore(builder.State, isClone, builder.Context);
         builder.AwaitsRestore = false;
         return None;
     }

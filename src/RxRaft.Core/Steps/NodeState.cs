@@ -77,8 +77,8 @@ public sealed record NodeState(
     /// <summary>How well the state machine keeps up.</summary>
     public StateMachineStatus StateMachine { get; init; } = StateMachineStatus.Initial;
 
-    /// <summary>How long the latest trial of an upgrade has taken; zero if there was none.</summary>
-    public TimeSpan UpgradeTrialDuration { get; init; }
+    /// <summary>How long the latest dry run of an upgrade has taken; zero if there was none.</summary>
+    public TimeSpan UpgradeDryRunDuration { get; init; }
 
     /// <summary>How slow the storage is.</summary>
     public StorageStatus Storage { get; init; } = StorageStatus.Fast;

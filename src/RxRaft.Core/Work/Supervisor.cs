@@ -15,7 +15,7 @@ internal sealed record Supervisor : IReducer<Supervisor, SupervisorInput, Superv
     /// <summary>Two errors within minutes are common in healthy work, and must not move it.</summary>
     private const int MinFailures = 3;
 
-    private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(1), MaxPause = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan FirstBackoff = TimeSpan.FromSeconds(1), MaxBackoff = TimeSpan.FromSeconds(10);
 
     /// <summary>Above the usual timeouts, such as the 100 s of <c>HttpClient</c>. A failure after a longer run is a new one.</summary>
     private static readonly TimeSpan LongRun = TimeSpan.FromMinutes(2);
@@ -49,7 +49,7 @@ internal sealed record Supervisor : IReducer<Supervisor, SupervisorInput, Superv
     public MonotonicTime Deadline => (Phase, Health) switch
     {
         (WorkPhase.Running(var since), not WorkHealth.Working) => since + Probation,
-        (WorkPhase.Pausing(var until), _) => until,
+        (WorkPhase.BackingOff(var until), _) => until,
         (WorkPhase.Stopping(var since, _), not WorkHealth.Stuck) => since + UnhealthyAfter,
         _ => MonotonicTime.Never,
     };
@@ -65,13 +65,13 @@ internal sealed record Supervisor : IReducer<Supervisor, SupervisorInput, Superv
 
         (WorkPhase.Running, SupervisorInput.Returned) => ToIdle() with { FinishedToken = Token, Failures = None },
         (WorkPhase.Running, SupervisorInput.Interrupted) => ToIdle() with { Token = None, Failures = None },
-        (WorkPhase.Running(var since), SupervisorInput.Failed failed) => Pause(failed, now - since, now),
+        (WorkPhase.Running(var since), SupervisorInput.Failed failed) => BackOff(failed, now - since, now),
 
         // Work that is being stopped may fail in any way, such as with a token that its store refuses.
         (WorkPhase.Stopping, SupervisorInput.Returned or SupervisorInput.Interrupted or SupervisorInput.Failed) => ToIdle().Start(now),
 
         (WorkPhase.Running, SupervisorInput.Tick) when now >= Deadline => this with { Health = WorkHealth.Working },
-        (WorkPhase.Pausing, SupervisorInput.Tick) when now >= Deadline => Run(now),
+        (WorkPhase.BackingOff, SupervisorInput.Tick) when now >= Deadline => Run(now),
         (WorkPhase.Stopping, SupervisorInput.Tick) when now >= Deadline => this with { Health = WorkHealth.Stuck },
         _ => this,
     };
@@ -106,17 +106,17 @@ internal sealed record Supervisor : IReducer<Supervisor, SupervisorInput, Superv
 
     private Next Run(MonotonicTime now) => new(this with { Phase = new WorkPhase.Running(now) }, SupervisorEffect.Start);
 
-    private Supervisor Pause(SupervisorInput.Failed failed, TimeSpan runLength, MonotonicTime now)
+    private Supervisor BackOff(SupervisorInput.Failed failed, TimeSpan runLength, MonotonicTime now)
     {
         var earlier = Failures.Case as FailureStreak;
         var isTimeout = runLength < MaxTimeout && (runLength - earlier?.RunLength)?.Duration() < UnhealthyAfter;
         var hasMadeProgress = failed.HasMadeProgress.IfNone(runLength >= LongRun && !isTimeout);
         var streak = earlier is null || hasMadeProgress
-            ? new FailureStreak(now, Count: 1, FirstPause, runLength, failed.Error)
-            : new FailureStreak(earlier.Since, earlier.Count + 1, Durations.Min(2 * earlier.Pause, MaxPause), runLength, failed.Error);
+            ? new FailureStreak(now, Count: 1, FirstBackoff, runLength, failed.Error)
+            : new FailureStreak(earlier.Since, earlier.Count + 1, Durations.Min(2 * earlier.Backoff, MaxBackoff), runLength, failed.Error);
         return this with
         {
-            Phase = new WorkPhase.Pausing(now + streak.Pause),
+            Phase = new WorkPhase.BackingOff(now + streak.Backoff),
             Health = streak.Count >= MinFailures && now - streak.Since >= UnhealthyAfter ? WorkHealth.Failing : WorkHealth.Unproven,
             Failures = streak,
 
@@ -129,10 +129,10 @@ internal sealed record Supervisor : IReducer<Supervisor, SupervisorInput, Superv
 /// <summary>Failures that follow each other without a long run between them.</summary>
 /// <param name="Since">The time of the first one.</param>
 /// <param name="Count">Their number.</param>
-/// <param name="Pause">The pause after the latest one.</param>
+/// <param name="Backoff">The backoff after the latest one.</param>
 /// <param name="RunLength">That of the run that has failed last.</param>
 /// <param name="Error">The type of the latest exception. Its message could quote data, and health checks show this text.</param>
-internal sealed record FailureStreak(MonotonicTime Since, int Count, TimeSpan Pause, TimeSpan RunLength, string Error);
+internal sealed record FailureStreak(MonotonicTime Since, int Count, TimeSpan Backoff, TimeSpan RunLength, string Error);
 
 /// <summary>Whether work gets done, from the best to the worst. The numbers are stored.</summary>
 internal enum WorkHealth
@@ -159,7 +159,7 @@ internal abstract record WorkPhase
     public sealed record Running(MonotonicTime Since) : WorkPhase;
 
     /// <summary>The last run has failed.</summary>
-    public sealed record Pausing(MonotonicTime Until) : WorkPhase;
+    public sealed record BackingOff(MonotonicTime Until) : WorkPhase;
 
     /// <summary>The run with this token is cancelled, and has not returned.</summary>
     public sealed record Stopping(MonotonicTime Since, long Token) : WorkPhase;

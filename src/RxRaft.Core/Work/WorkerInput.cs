@@ -64,14 +64,14 @@ internal readonly record struct RunKey(int Work, int Partition) : IComparable<Ru
 /// <summary>One ownership of a partition, as the cluster knows it.</summary>
 /// <param name="Token">Its fencing token. A member that joins again gets new ones.</param>
 /// <param name="FirstToken">The token with which the member has become the owner.</param>
-/// <param name="Since">The date at which the member has become the owner.</param>
+/// <param name="Since">The wall-clock time at which the member has become the owner.</param>
 internal sealed record Assignment(int Number, long Token, long FirstToken, DateTimeOffset Since)
 {
     /// <summary>Whether the owner must end its work and release it. This is never taken back.</summary>
     public bool IsRevoked { get; init; }
 
-    /// <summary>Whether it tests a sick member. The first failure then takes it away again.</summary>
-    public bool IsTrial { get; init; }
+    /// <summary>Whether it tests an unhealthy member. The first failure then takes it away again.</summary>
+    public bool IsProbe { get; init; }
 
     public WorkHealth Health { get; init; }
 

@@ -7,10 +7,10 @@ namespace RxRaft;
 /// <remarks>Each step records its input, and then compares what runs with what should run. So the order of inputs matters little.</remarks>
 internal sealed record WorkerSchedule : IReducer<WorkerSchedule, WorkerInput, WorkerEffect>
 {
-    public static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(500);
+    public static readonly TimeSpan RetryBackoff = TimeSpan.FromMilliseconds(500);
 
     /// <summary>A refusal rarely ends soon, and each one is an entry in the log.</summary>
-    private static readonly TimeSpan RefusalPause = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan RefusalBackoff = TimeSpan.FromSeconds(3);
 
     private enum MemberPhase { Outside, Joining, Holding, Left }
 
@@ -22,7 +22,7 @@ internal sealed record WorkerSchedule : IReducer<WorkerSchedule, WorkerInput, Wo
 
     private bool IsLeaving { get; init; }
 
-    /// <summary>The end of the pause after a join or a report that has failed.</summary>
+    /// <summary>The end of the backoff after a join or a report that has failed.</summary>
     private MonotonicTime RetryAt { get; init; } = MonotonicTime.Never;
 
     /// <summary>By their numbers. Empty unless the lease is held.</summary>
@@ -61,7 +61,7 @@ internal sealed record WorkerSchedule : IReducer<WorkerSchedule, WorkerInput, Wo
     private Next Record(WorkerInput input, MonotonicTime now) => (Phase, input) switch
     {
         (MemberPhase.Joining, WorkerInput.JoinFailed(var epoch, var isRefused)) when epoch == Epoch =>
-            this with { Phase = MemberPhase.Outside, RetryAt = now + (isRefused ? RefusalPause : RetryPause) },
+            this with { Phase = MemberPhase.Outside, RetryAt = now + (isRefused ? RefusalBackoff : RetryBackoff) },
         (MemberPhase.Joining, WorkerInput.LeaseHeld(var epoch)) when epoch == Epoch => new Next(
             this with { Phase = MemberPhase.Holding, LastReport = None, IsReporting = false, NeedsReport = true },
             new WorkerEffect.Observe(epoch)),
@@ -70,7 +70,7 @@ internal sealed record WorkerSchedule : IReducer<WorkerSchedule, WorkerInput, Wo
         (MemberPhase.Holding, WorkerInput.Assigned(var epoch, var assignments)) when epoch == Epoch => Assign(assignments).AdjustRuns(now),
         (MemberPhase.Holding, WorkerInput.ReportEnded(var sequence, var isApplied)) when sequence == Sequence && IsReporting => isApplied
             ? this with { IsReporting = false }
-            : this with { IsReporting = false, LastReport = None, NeedsReport = true, RetryAt = now + RetryPause },
+            : this with { IsReporting = false, LastReport = None, NeedsReport = true, RetryAt = now + RetryBackoff },
 
         (_, WorkerInput.WorkAdded(var work)) => (this with { Works = Works.Add(work, new(IsEnding: IsLeaving)) }).AdjustRuns(now),
         (_, WorkerInput.WorkRemoved(var work)) when Works.ContainsKey(work) => BeginEnd(work).AdjustRuns(now),
@@ -199,7 +199,7 @@ internal sealed record WorkerSchedule : IReducer<WorkerSchedule, WorkerInput, Wo
             (WorkHealth.Stuck, _) => IsActiveOn(assignment) ? WorkHealth.Stuck : WorkHealth.Failing,
             (_, false) => assignment.Health,
             (WorkHealth.Working, _) when worst.Phase is WorkPhase.Stopping => assignment.Health,
-            (WorkHealth.Unproven, _) => assignment.IsTrial && worst.Failures.IsSome ? WorkHealth.Failing : assignment.Health,
+            (WorkHealth.Unproven, _) => assignment.IsProbe && worst.Failures.IsSome ? WorkHealth.Failing : assignment.Health,
             _ => worst.Health,
         };
         return health == assignment.Health ? None : new HealthChange(assignment.Token, health, worst.Probation);

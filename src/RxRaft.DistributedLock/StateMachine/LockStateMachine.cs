@@ -47,7 +47,7 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : ILeaseStateM
 
     public Option<Timer<LockCommand>> GetNextTimer(LockTable state) => state.Leases.GetNextTimer(Wrap);
 
-    public LockTable ApplyRestore(LockTable state, bool isCopy, ApplyContext context) =>
+    public LockTable ApplyRestore(LockTable state, bool isClone, ApplyContext context) =>
         state with { Leases = state.Leases.ApplyRestore(context) };
 
     public (LockTable State, LockResult Result) Apply(LockTable state, LockCommand command, ApplyContext context)

@@ -15,7 +15,7 @@ internal sealed class Site : IDisposable
         options = options.WithServices(RegisterNode) with
         {
             CreateHosts = cluster => new SimulatedHosts(cluster, RegisterNode, failOnExceptions: false, production?.Network),
-            CustomizeNode = StartTermsAtDate,
+            CustomizeNode = StartTermsAtWallClock,
             Storage = StorageFaults.None with { CanFillUp = true },
             MaxClockDrift = ProtocolOptions.Default.ClockDriftBound,
         };
@@ -105,7 +105,7 @@ internal sealed class Site : IDisposable
     }
 
     /// <summary>As on a real node. Fencing tokens after a restore depend on it, and so do those of two clusters.</summary>
-    private static RaftNodeOptions StartTermsAtDate(RaftNodeOptions node) =>
+    private static RaftNodeOptions StartTermsAtWallClock(RaftNodeOptions node) =>
         node with { Protocol = node.Protocol with { MinTerm = node.Protocol.MinTerm ?? 1 } };
 
     private void OnError(SimulationEvent.Logged line, Exception error)

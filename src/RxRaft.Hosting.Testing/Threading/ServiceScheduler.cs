@@ -4,17 +4,17 @@ using RxRaft.Protocol;
 
 namespace RxRaft.Testing;
 
-/// <summary>The scheduler that services inject. Unlike that of RxRaft's own code, it follows a date that the test moves.</summary>
+/// <summary>The scheduler that services inject. Unlike that of RxRaft's own code, it follows a wall clock that the test moves.</summary>
 /// <param name="inner">That of the process.</param>
-/// <param name="getDateOffset">Returns by how much the date is ahead of that of the process.</param>
-internal sealed class ServiceScheduler(IScheduler inner, Func<TimeSpan> getDateOffset) : SchedulerLayer(inner)
+/// <param name="getWallClockOffset">Returns by how much the wall clock is ahead of that of the process.</param>
+internal sealed class ServiceScheduler(IScheduler inner, Func<TimeSpan> getWallClockOffset) : SchedulerLayer(inner)
 {
-    /// <summary>Above the usual timeouts, such as the 100 s of an <c>HttpClient</c>. A new date must not fail a running request.</summary>
+    /// <summary>Above usual timeouts, such as the 100 s of an <c>HttpClient</c>. A clock jump must not fail a running request.</summary>
     private static readonly TimeSpan MaxShortWait = TimeSpan.FromMinutes(2);
 
     private readonly List<LongWait> longWaits = [];
 
-    public override DateTimeOffset Now => Inner.Now + getDateOffset();
+    public override DateTimeOffset Now => Inner.Now + getWallClockOffset();
 
     /// <remarks>Without this, Rx would use a stopwatch, and add the time that was skipped to the next period.</remarks>
     public override IDisposable SchedulePeriodic<TState>(TState state, TimeSpan period, Func<TState, TState> action) =>

@@ -24,12 +24,13 @@ internal sealed class VirtualProcess : IDisposable
     public VirtualProcess(string name, CooperativeExecutor executor, IScheduler clock, Func<bool> isPaused)
     {
         (Name, Executor, this.isPaused) = (name, executor, isPaused);
-        Scheduler = new ProcessScheduler(this, clock, GetDateOffset(clock), isForServices: true);
+        Scheduler = new ProcessScheduler(this, clock, GetWallClockOffset(clock), isForServices: true);
         Time = new SchedulerTimeProvider(Scheduler);
         Context = new ProcessContext(Scheduler);
     }
 
-    public static TimeSpan GetDateOffset(IScheduler clock) => clock.Now < FirstDay ? FirstDay - DateTimeOffset.MinValue : TimeSpan.Zero;
+    public static TimeSpan GetWallClockOffset(IScheduler clock) =>
+        clock.Now < FirstDay ? FirstDay - DateTimeOffset.MinValue : TimeSpan.Zero;
 
     public string Name { get; }
 
@@ -77,10 +78,10 @@ internal sealed class VirtualProcess : IDisposable
     private void Fail(Exception failure) => Executor.Fail(ServiceHealth, $"{Name} has an unhandled exception: {failure.Message}", failure);
 
     /// <param name="isForServices">Whether users' code calls it, which may do so from any thread.</param>
-    private sealed class ProcessScheduler(VirtualProcess process, IScheduler inner, TimeSpan dateOffset, bool isForServices)
+    private sealed class ProcessScheduler(VirtualProcess process, IScheduler inner, TimeSpan wallClockOffset, bool isForServices)
         : SchedulerLayer(inner)
     {
-        public override DateTimeOffset Now => Inner.Now + dateOffset;
+        public override DateTimeOffset Now => Inner.Now + wallClockOffset;
 
         private bool AcceptsWork => !process.HasEnded && (!isForServices || process.Executor.Admit(process));
 

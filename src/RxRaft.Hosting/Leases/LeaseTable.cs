@@ -75,7 +75,7 @@ public sealed record LeaseTable
 
     /// <summary>Returns the cells of <see cref="Columns"/> for a <see cref="PartTable"/>. <c>rxraft revoke</c> takes the id.</summary>
     /// <param name="id">The lease. Its age counts from its first fencing token, and before that from its grant.</param>
-    /// <param name="now">The current date.</param>
+    /// <param name="now">The current wall-clock time.</param>
     /// <exception cref="KeyNotFoundException">The lease does not exist.</exception>
     public IReadOnlyList<string> Describe(LeaseId id, DateTimeOffset now) => Describe(id, Entries[id].Since, now);
 

@@ -30,7 +30,7 @@ internal sealed class ShutdownTransfer(
     }
 
     /// <summary>Tries again while the host waits for its other services, because a voter may have returned or caught up.</summary>
-    /// <param name="maxDuration">Of each attempt, and of the pause before it. Proposals wait during an attempt.</param>
+    /// <param name="maxDuration">Of each attempt, and of the backoff before it. Proposals wait during an attempt.</param>
     /// <param name="nodeStopped">Ends the attempts.</param>
     public async Task RepeatWhileLeaderAsync(TimeSpan maxDuration, Task nodeStopped)
     {

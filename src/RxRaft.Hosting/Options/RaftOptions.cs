@@ -68,7 +68,7 @@ public sealed record RaftOptions : CommonNodeOptions
     public bool AllowPlaintext { get; set; }
 
     /// <inheritdoc cref="TcpTransportOptions.Clients"/>
-    public Dictionary<string, ClientRights> Clients { get; init; } = [];
+    public Dictionary<string, ClientPermissions> Clients { get; init; } = [];
 
     /// <summary>
     /// Address of the server that <c>AddOperatorServer</c> adds: an IP address and a port. By default that of <see cref="Listen"/>, with a

@@ -40,7 +40,8 @@ internal static class StrictOptionsBinder
         settings.Bind(options.Protocol, binder => binder.ErrorOnUnknownConfiguration = isStrict);
         others.Bind(options, binder => binder.ErrorOnUnknownConfiguration = isStrict);
         foreach (var peer in GetEntries(section, nameof(options.Peers))) options.Peers[peer.Key] = peer.Value!;
-        foreach (var client in section.GetSection(nameof(options.Clients)).GetChildren()) options.Clients[client.Key] = ReadRights(client);
+        foreach (var client in section.GetSection(nameof(options.Clients)).GetChildren())
+            options.Clients[client.Key] = ReadPermissions(client);
 
         static bool IsDictionary(string name) => Is(name, nameof(RaftOptions.Peers)) || Is(name, nameof(RaftOptions.Clients));
     }
@@ -60,18 +61,18 @@ internal static class StrictOptionsBinder
     private static IEnumerable<IConfigurationSection> GetEntries(IConfiguration section, string collection) =>
         section.GetSection(collection).GetChildren().Where(entry => entry.Value is not null);
 
-    private static ClientRights ReadRights(IConfigurationSection client) => new()
+    private static ClientPermissions ReadPermissions(IConfigurationSection client) => new()
     {
-        Read = [.. GetEntries(client, nameof(ClientRights.Read)).Select(entry => entry.Value!)],
-        Write = [.. GetEntries(client, nameof(ClientRights.Write)).Select(entry => entry.Value!)],
-        IsOperator = client.GetValue<bool>(nameof(ClientRights.IsOperator)),
+        Read = [.. GetEntries(client, nameof(ClientPermissions.Read)).Select(entry => entry.Value!)],
+        Write = [.. GetEntries(client, nameof(ClientPermissions.Write)).Select(entry => entry.Value!)],
+        IsOperator = client.GetValue<bool>(nameof(ClientPermissions.IsOperator)),
     };
 
     private static Seq<string> FindClientProblems(IConfigurationSection clients, string path) => clients.Value is { Length: > 0 }
         ? Seq1($"{path} is '{clients.Value}': it must have a section for each client, as in {path}:billing:Write:0")
         : toSeq(clients.GetChildren()).Bind(client => client.Value is { Length: > 0 }
             ? Seq1($"{path}:{client.Key} is '{client.Value}': it must be a section with Read, Write or IsOperator")
-            : FindProblems(client, typeof(ClientRights), $"{path}:{client.Key}:"));
+            : FindProblems(client, typeof(ClientPermissions), $"{path}:{client.Key}:"));
 
     private static bool Is(string name, string option) => name.Equals(option, StringComparison.OrdinalIgnoreCase);
 
@@ -121,7 +122,7 @@ internal static class StrictOptionsBinder
             return Seq1($"{path} can be set only in code: use CertificatePath, PrivateKeyPath and CertificateAuthorityPath");
         if (option.PropertyType == typeof(IList<string>) || option.PropertyType == typeof(IReadOnlyList<string>))
             return FindListProblems(child, path);
-        if (option.PropertyType == typeof(Dictionary<string, ClientRights>)) return FindClientProblems(child, path);
+        if (option.PropertyType == typeof(Dictionary<string, ClientPermissions>)) return FindClientProblems(child, path);
         if (option.PropertyType == typeof(Dictionary<string, string>) && child.Value is { Length: > 0 })
             return Seq1($"{path} is '{child.Value}': it must have an entry for each node, such as {path}:1");
 

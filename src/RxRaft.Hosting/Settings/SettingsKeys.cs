@@ -15,7 +15,7 @@ internal static class SettingsKeys
     /// <summary>Ends the key that marks a section as replaced. As an ordinary key it needs no rules of its own in the history.</summary>
     private const string ReplaceSuffix = ":$replace";
 
-    /// <summary>A wrong value there would lock operators out of every node, and a client could grant itself their rights.</summary>
+    /// <summary>A wrong value there would lock operators out of every node, and a client could grant itself their permissions.</summary>
     private static readonly ImmutableArray<string> ReservedSections =
     [
         "AllowedHosts", "Authentication", "ForwardedHeaders_Enabled", "Http_Ports", "Https_Port", "Https_Ports", "Kestrel", "Raft",

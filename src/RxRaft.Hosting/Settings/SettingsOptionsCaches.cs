@@ -8,7 +8,7 @@ namespace RxRaft.Hosting;
 
 /// <summary>The usual monitor, except that the setup of other options gets these from the values that it is being bound from.</summary>
 /// <remarks>
-/// With the cache, a trial would miss a rule between two types of options, or leave its values there. And with
+/// With the cache, a validation would miss a rule between two types of options, or leave its values there. And with
 /// Microsoft.Extensions.Options 10, derived options would miss reloads, because the caches are emptied one after the other.
 /// </remarks>
 internal sealed class SettingsOptionsMonitor<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] T>
@@ -33,7 +33,7 @@ internal sealed class SettingsOptionsMonitor<[DynamicallyAccessedMembers(Dynamic
     private T GetOutsideBinding(string? name) => SettingsProvider.RunOutsideBinding(() => base.Get(name));
 }
 
-/// <summary>The usual options that never change. They must not keep the values of a trial that happens to read them first.</summary>
+/// <summary>The usual options that never change. They must not keep the values of a validation that happens to read them first.</summary>
 internal sealed class FixedOptions<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] T>(
     IOptionsFactory<T> factory) : IOptions<T> where T : class
 {

@@ -66,7 +66,7 @@ internal sealed class SettingsProvider(string[] sections) : ConfigurationProvide
         }
     }
 
-    /// <summary>Creates something that is kept, and so must not see the values of a trial that this thread is making.</summary>
+    /// <summary>Creates something that is kept, and so must not see the values of a validation that this thread is running.</summary>
     public static T RunOutsideBinding<T>(Func<T> create)
     {
         var outer = pinned;
@@ -89,7 +89,7 @@ internal sealed class SettingsProvider(string[] sections) : ConfigurationProvide
         SettingsState state, IEnumerable<string> readSections, Func<object> create)
     {
         var (read, invalid) = (readSections.ToHashSet(SettingsKeys.Comparer), state.Values);
-        var earlier = state.WalkBack().TakeWhile(step => step.Change.Number > state.CopyRevision)
+        var earlier = state.WalkBack().TakeWhile(step => step.Change.Number > state.CloneRevision)
             .Where(step => read.Any(step.Change.Touches)).Select(step => step.Before);
         foreach (var values in state.Values.IsEmpty ? earlier : earlier.Append(SettingsState.Empty.Values))
         {

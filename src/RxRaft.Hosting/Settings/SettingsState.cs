@@ -16,8 +16,8 @@ internal sealed record SettingsState(long Revision, SettingValues Values)
 
     public ImmutableList<SettingsRejection> Rejections { get; init; } = [];
 
-    /// <summary>The revision with which a copy for tests has begun; otherwise 0. Options never fall back to earlier values.</summary>
-    public long CopyRevision { get; init; }
+    /// <summary>The revision with which a clone for tests has begun; otherwise 0. Options never fall back to earlier values.</summary>
+    public long CloneRevision { get; init; }
 
     /// <summary>Returns the keys whose values differ, in their order.</summary>
     public static List<string> FindChangedKeys(SettingValues before, SettingValues after) =>

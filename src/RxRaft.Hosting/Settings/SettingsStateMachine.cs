@@ -49,14 +49,14 @@ internal sealed class SettingsStateMachine()
         };
     }
 
-    /// <summary>Removes all settings from a copy, as one change that can be undone.</summary>
-    /// <remarks>They would override the files of the copy, and could lead it to the databases of the original.</remarks>
-    public override SettingsState ApplyRestore(SettingsState state, bool isCopy, ApplyContext context)
+    /// <summary>Removes all settings from a clone, as one change that can be undone.</summary>
+    /// <remarks>They would override the files of the clone, and could lead it to the databases of the original.</remarks>
+    public override SettingsState ApplyRestore(SettingsState state, bool isClone, ApplyContext context)
     {
-        if (!isCopy) return state;
+        if (!isClone) return state;
 
-        var (emptied, _) = Commit(state, state.Values.Clear(), author: "restore as a copy", state.Revision, context);
-        return emptied with { CopyRevision = emptied.Revision };
+        var (emptied, _) = Commit(state, state.Values.Clear(), author: "restore as a clone", state.Revision, context);
+        return emptied with { CloneRevision = emptied.Revision };
     }
 
     private static (SettingsState, SettingsResult) Change(SettingsState state, SettingsCommand.Change change, ApplyContext context)

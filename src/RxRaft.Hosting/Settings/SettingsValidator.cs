@@ -32,12 +32,12 @@ internal sealed class SettingsValidator(IServiceProvider services, IServiceColle
         var keys = SettingsState.FindChangedKeys(before, after);
         foreach (var options in FindAffectedOptions(keys))
         {
-            var trial = Bind(options, after);
-            if (trial.Failure is null) continue;
+            var proposed = Bind(options, after);
+            if (proposed.Failure is null) continue;
 
             // Options that lack a required value may need several changes to become valid. But each value must be readable.
             var current = Bind(options, before);
-            var becomesUnreadable = trial.Failure is not OptionsValidationException && current.Failure is OptionsValidationException;
+            var becomesUnreadable = proposed.Failure is not OptionsValidationException && current.Failure is OptionsValidationException;
             var valid = current.Failure is null || becomesUnreadable
                 ? before
                 : provider.BindLastValid(provider.Select(state), current.ReadSections, options.Create)?.Valid;
@@ -45,9 +45,9 @@ internal sealed class SettingsValidator(IServiceProvider services, IServiceColle
 
             // Options that are invalid already must not refuse a change of another key, nor a part of their correction.
             var changed = SettingsState.Overwrite(valid, keys.Select(key => new Setting(key, after.GetValueOrDefault(key))));
-            if ((valid == before ? trial : Bind(options, changed)).Failure is not { } failure) continue;
+            if ((valid == before ? proposed : Bind(options, changed)).Failure is not { } failure) continue;
 
-            var key = FindCause(options, valid, changed, trial.ReadSections) ?? keys[0];
+            var key = FindCause(options, valid, changed, proposed.ReadSections) ?? keys[0];
             return $"'{key}' would be invalid for {options}, so nothing was changed: {failure.Message}";
         }
 
@@ -124,7 +124,7 @@ internal sealed class SettingsValidator(IServiceProvider services, IServiceColle
         }
     }
 
-    /// <remarks>Scoped services, such as snapshots of other options, must not keep the values of an earlier trial.</remarks>
+    /// <remarks>Scoped services, such as snapshots of other options, must not keep the values of an earlier validation.</remarks>
     private object CreateInOwnScope(Type type, string name)
     {
         using var scope = services.CreateScope();

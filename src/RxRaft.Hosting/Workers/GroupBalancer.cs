@@ -17,7 +17,7 @@ internal sealed class GroupBalancer(GroupState group, LeaseTable leases, Func<Gu
     /// <summary>Those that can get partitions.</summary>
     private List<Seat> assignees = [];
 
-    /// <summary>Whether sick members get smaller shares. If all are sick, they must still do the work.</summary>
+    /// <summary>Whether unhealthy members get smaller shares. If all are unhealthy, they must still do the work.</summary>
     private bool hasHealthyAssignee;
 
     private TimeSpan Now => context.ElapsedTime;
@@ -27,9 +27,9 @@ internal sealed class GroupBalancer(GroupState group, LeaseTable leases, Func<Gu
         ChooseAssignees();
         foreach (var seat in seats) CountAssignments(seat);
         ComputeShares();
-        foreach (var seat in assignees) EndSicknessIfProven(seat);
-        var isTrialDue = hasHealthyAssignee && assignees.Exists(seat => seat.IsSick && seat.Held < seat.Share);
-        foreach (var seat in seats) RevokeAboveShare(seat, isTrialDue);
+        foreach (var seat in assignees) EndQuarantineIfProven(seat);
+        var isProbeDue = hasHealthyAssignee && assignees.Exists(seat => seat.IsUnhealthy && seat.Held < seat.Share);
+        foreach (var seat in seats) RevokeAboveShare(seat, isProbeDue);
         if (assignees is not [] && !leases.IsPaused) AssignFree();
 
         var changed = seats.Where(seat => seat.HasChanged).Select(seat => KeyValuePair.Create(seat.Id, seat.Member));
@@ -51,7 +51,7 @@ internal sealed class GroupBalancer(GroupState group, LeaseTable leases, Func<Gu
 
         assignees = eligible.FindAll(seat => seat.Member.Partitions == wanted);
         foreach (var seat in assignees) (seat.IsAssignee, seat.Member) = (true, EndWaits(seat.Member));
-        hasHealthyAssignee = assignees.Exists(seat => !seat.IsSick);
+        hasHealthyAssignee = assignees.Exists(seat => !seat.IsUnhealthy);
     }
 
     /// <summary>After a crash loop, a new member keeps what it has got when no other one could take it.</summary>
@@ -74,8 +74,8 @@ internal sealed class GroupBalancer(GroupState group, LeaseTable leases, Func<Gu
     {
         if (member.WaitsUntil > TimeSpan.Zero && member.WaitsUntil <= Now)
             member = member with { WaitsUntil = default, IsDraining = false };
-        if (member.Sickness is { IsResting: true } sickness && sickness.RestsUntil <= Now)
-            member = member with { Sickness = sickness with { RestsUntil = default } };
+        if (member.Quarantine is { IsInCooldown: true } quarantine && quarantine.CooldownEnd <= Now)
+            member = member with { Quarantine = quarantine with { CooldownEnd = default } };
         return member;
     }
 
@@ -87,7 +87,7 @@ internal sealed class GroupBalancer(GroupState group, LeaseTable leases, Func<Gu
             if (!IsInShare(assignment)) continue;
 
             seat.Held++;
-            if (!assignment.IsTrial) seat.Proven++;
+            if (!assignment.IsProbe) seat.Proven++;
         }
     }
 
@@ -95,17 +95,17 @@ internal sealed class GroupBalancer(GroupState group, LeaseTable leases, Func<Gu
     private bool IsInShare(Assignment assignment) =>
         assignment is { IsRevoked: false, Health: not WorkHealth.Failing } && !group.Failing.ContainsKey(assignment.Number);
 
-    /// <summary>Shares differ by at most one, except that sick members may have less.</summary>
+    /// <summary>Shares differ by at most one, except that unhealthy members may have less.</summary>
     private void ComputeShares()
     {
         var (others, rest) = (assignees.ToList(), group.Partitions);
-        foreach (var sick in assignees.Where(seat => hasHealthyAssignee && seat.IsSick).OrderBy(GetCapacity))
+        foreach (var unhealthy in assignees.Where(seat => hasHealthyAssignee && seat.IsUnhealthy).OrderBy(GetCapacity))
         {
-            if (GetCapacity(sick) > rest / others.Count) break;
+            if (GetCapacity(unhealthy) > rest / others.Count) break;
 
-            sick.Share = GetCapacity(sick);
-            rest -= sick.Share;
-            others.Remove(sick);
+            unhealthy.Share = GetCapacity(unhealthy);
+            rest -= unhealthy.Share;
+            others.Remove(unhealthy);
         }
 
         // The larger shares go to the processes with the least other work. Among those, the fewest partitions move.
@@ -114,25 +114,25 @@ internal sealed class GroupBalancer(GroupState group, LeaseTable leases, Func<Gu
         var ranking = others.OrderBy(seat => getOtherLoad(seat.Member.Lease.Holder)).ThenByDescending(seat => seat.Held);
         foreach (var seat in ranking.Take(largerShares)) seat.Share++;
 
-        static int GetCapacity(Seat sick) => sick.Proven + (sick.Member.Sickness!.IsResting ? 0 : 1);
+        static int GetCapacity(Seat unhealthy) => unhealthy.Proven + (unhealthy.Member.Quarantine!.IsInCooldown ? 0 : 1);
     }
 
-    /// <summary>A member that has rested, and does its whole share, needs no trial.</summary>
-    private static void EndSicknessIfProven(Seat seat)
+    /// <summary>A member whose cooldown is over, and that does its whole share, needs no probe.</summary>
+    private static void EndQuarantineIfProven(Seat seat)
     {
-        if (seat.Member.Sickness is { IsResting: false } && seat.Proven >= Math.Max(1, seat.Share))
-            seat.Member = seat.Member with { Sickness = null };
+        if (seat.Member.Quarantine is { IsInCooldown: false } && seat.Proven >= Math.Max(1, seat.Share))
+            seat.Member = seat.Member with { Quarantine = null };
     }
 
     /// <summary>Revokes what keeps failing here, and the surplus: the newest, whose caches have had the least time to fill.</summary>
-    /// <param name="isTrialDue">Then the oldest go instead. A failed trial returns as the newest, and would be chosen again.</param>
-    private void RevokeAboveShare(Seat seat, bool isTrialDue)
+    /// <param name="isProbeDue">Then the oldest go instead. A failed probe returns as the newest, and would be chosen again.</param>
+    private void RevokeAboveShare(Seat seat, bool isProbeDue)
     {
         if (seat.Member.Share != seat.Share) seat.Member = seat.Member with { Share = seat.Share };
         if (seat.Held == seat.Member.Assignments.Count && seat.Held <= seat.Share) return;
 
         var counted = seat.Member.Assignments.Where(IsInShare);
-        Revoke(seat, surplus: [.. isTrialDue ? counted.SkipLast(seat.Share) : counted.Skip(seat.Share)]);
+        Revoke(seat, surplus: [.. isProbeDue ? counted.SkipLast(seat.Share) : counted.Skip(seat.Share)]);
     }
 
     private void Revoke(Seat seat, System.Collections.Generic.HashSet<Assignment> surplus)
@@ -157,15 +157,15 @@ internal sealed class GroupBalancer(GroupState group, LeaseTable leases, Func<Gu
         foreach (var number in free[false])
         {
             var seat = open.Dequeue();
-            var trial = hasHealthyAssignee ? seat.Member.Sickness : null;
-            Assign(seat, number, trial?.Probation ?? TimeSpan.Zero, isTrial: trial is not null);
+            var probe = hasHealthyAssignee ? seat.Member.Quarantine : null;
+            Assign(seat, number, probe?.Probation ?? TimeSpan.Zero, isProbe: probe is not null);
             seat.Held++;
             EnqueueIfRoom(seat);
         }
 
         var working = free[true].Any() ? assignees.Where(seat => seat.Member.HasWorkingPartition).ToHashSet() : [];
         foreach (var number in free[true])
-            Assign(ChooseNextOwner(group.Failing[number], working), number, group.Failing[number].Probation, isTrial: false);
+            Assign(ChooseNextOwner(group.Failing[number], working), number, group.Failing[number].Probation, isProbe: false);
 
         void EnqueueIfRoom(Seat seat)
         {
@@ -174,20 +174,20 @@ internal sealed class GroupBalancer(GroupState group, LeaseTable leases, Func<Gu
     }
 
     /// <summary>Prefers a member at which it has not failed, then one that is known to work. No member is left out for ever.</summary>
-    /// <remarks>The first move spreads the partitions of a sick member. Later moves follow the order of the ids.</remarks>
+    /// <remarks>The first move spreads the partitions of an unhealthy member. Later moves follow the order of the ids.</remarks>
     private Seat ChooseNextOwner(FailingPartition partition, System.Collections.Generic.HashSet<Seat> working) => assignees.MinBy(seat => (
         partition.FailedAt.IndexOf(seat.Id),
-        seat.IsSick,
+        seat.IsUnhealthy,
         !working.Contains(seat),
         partition.FailedAt is [_] ? seat.Member.Assignments.Count : seat.Id > partition.FailedAt[^1] ? 0 : 1))!;
 
-    private void Assign(Seat seat, int number, TimeSpan probation, bool isTrial)
+    private void Assign(Seat seat, int number, TimeSpan probation, bool isProbe)
     {
         (seat.Member, leases) = seat.Member.Assign(Create, leases, context);
 
         Assignment Create(long token) => new(number, token, FirstToken: token, context.WallClock)
         {
-            IsTrial = isTrial,
+            IsProbe = isProbe,
             Health = probation > TimeSpan.Zero ? WorkHealth.Unproven : WorkHealth.Working,
             Probation = probation,
         };
@@ -199,7 +199,7 @@ internal sealed class GroupBalancer(GroupState group, LeaseTable leases, Func<Gu
         foreach (var member in seats.Select(seat => seat.Member))
         {
             Consider(member.WaitsUntil);
-            if (member.Sickness is { } sickness) Consider(sickness.RestsUntil);
+            if (member.Quarantine is { } quarantine) Consider(quarantine.CooldownEnd);
             if (member.Partitions != group.Partitions) Consider(member.VotesFrom);
         }
 
@@ -220,7 +220,7 @@ internal sealed class GroupBalancer(GroupState group, LeaseTable leases, Func<Gu
         /// <summary>A member that has not changed must stay the same object, so that its observer is not asked again.</summary>
         public bool HasChanged => !ReferenceEquals(Member, before);
 
-        public bool IsSick => Member.Sickness is not null;
+        public bool IsUnhealthy => Member.Quarantine is not null;
 
         public bool IsAssignee { get; set; }
 
@@ -230,7 +230,7 @@ internal sealed class GroupBalancer(GroupState group, LeaseTable leases, Func<Gu
         /// <summary>The number of its partitions that count in its share.</summary>
         public int Held { get; set; }
 
-        /// <summary>The number of those that are no trials.</summary>
+        /// <summary>The number of those that are not probes.</summary>
         public int Proven { get; set; }
     }
 }

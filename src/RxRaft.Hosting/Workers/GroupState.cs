@@ -107,7 +107,7 @@ internal sealed record GroupState(int Partitions, ImmutableSortedDictionary<Guid
     public MemberStanding GetStanding(MemberState member) =>
         !member.HasWork ? MemberStanding.NoWork
         : member.Partitions != Partitions ? MemberStanding.OtherNumber
-        : member.Sickness is { IsResting: true } ? MemberStanding.Sick
+        : member.Quarantine is { IsInCooldown: true } ? MemberStanding.Unhealthy
         : member is { Share: 0, WaitsUntil.Ticks: > 0 } ? MemberStanding.Waiting
         : MemberStanding.Ready;
 
@@ -129,9 +129,9 @@ internal sealed record GroupState(int Partitions, ImmutableSortedDictionary<Guid
         var changed = assignment with { Health = change.Health };
         return change.Health switch
         {
-            WorkHealth.Failing when assignment.IsTrial => (MarkAsSick(id, probation, now), changed),
+            WorkHealth.Failing when assignment.IsProbe => (MarkAsUnhealthy(id, probation, now), changed),
             WorkHealth.Failing => (MarkAsFailing(assignment.Number, id, probation, now), changed),
-            WorkHealth.Working => (RecordSuccess(id, assignment, now), changed with { IsTrial = false, Probation = TimeSpan.Zero }),
+            WorkHealth.Working => (RecordSuccess(id, assignment, now), changed with { IsProbe = false, Probation = TimeSpan.Zero }),
             WorkHealth.Stuck => (this, changed),
             _ => (this, assignment),
         };
@@ -143,18 +143,18 @@ internal sealed record GroupState(int Partitions, ImmutableSortedDictionary<Guid
         return this with { Failing = Failing.SetItem(number, new([.. others.TakeLast(RememberedOwners - 1), owner], now, probation)) };
     }
 
-    /// <remarks>Only a success elsewhere shows that a member is sick. Otherwise the cause may be the partition or a store.</remarks>
+    /// <remarks>Only a success elsewhere shows that a member is unhealthy. Otherwise the cause may be the partition or a store.</remarks>
     private GroupState RecordSuccess(Guid id, Assignment assignment, TimeSpan now)
     {
         var failing = Failing.GetValueOrDefault(assignment.Number);
-        if (failing is null && !assignment.IsTrial) return this;
+        if (failing is null && !assignment.IsProbe) return this;
 
-        var recovered = Members[id] with { Sickness = null, LastRecovery = now };
+        var recovered = Members[id] with { Quarantine = null, LastRecovery = now };
         var group = SetMember(id, recovered) with { Failing = Failing.Remove(assignment.Number) };
         if (failing is null) return group;
 
         return failing.FailedAt.Where(other => other != id && IsToBlame(other, failing))
-            .Aggregate(group, (current, other) => current.MarkAsSick(other, failing.Probation, now));
+            .Aggregate(group, (current, other) => current.MarkAsUnhealthy(other, failing.Probation, now));
     }
 
     /// <remarks>The cause of a failure may have ended since. So only the last one counts against a member whose other work runs.</remarks>
@@ -162,8 +162,8 @@ internal sealed record GroupState(int Partitions, ImmutableSortedDictionary<Guid
         && member.LastRecovery <= partition.LastFailure
         && (id == partition.FailedAt[^1] || !member.HasWorkingPartition);
 
-    private GroupState MarkAsSick(Guid id, TimeSpan probation, TimeSpan now) => Members.GetValueOrDefault(id) is { } member
-        ? SetMember(id, member with { Sickness = Sickness.Continue(member.Sickness, probation, now) })
+    private GroupState MarkAsUnhealthy(Guid id, TimeSpan probation, TimeSpan now) => Members.GetValueOrDefault(id) is { } member
+        ? SetMember(id, member with { Quarantine = Quarantine.Continue(member.Quarantine, probation, now) })
         : this;
 }
 
@@ -176,4 +176,4 @@ internal sealed record FailingPartition(ImmutableList<Guid> FailedAt, TimeSpan L
 internal enum PartitionState { Working, Stopping, Failing, Stuck, Unowned }
 
 /// <summary>Whether a member gets its share, or why not.</summary>
-internal enum MemberStanding { Ready, NoWork, OtherNumber, Sick, Waiting }
+internal enum MemberStanding { Ready, NoWork, OtherNumber, Unhealthy, Waiting }

@@ -43,11 +43,11 @@ internal sealed record MemberState(string Value, LeaseId Lease, int Partitions, 
     [JsonIgnore]
     public bool HasWorkingPartition => Assignments.Exists(assignment => assignment is { Health: WorkHealth.Working, IsRevoked: false });
 
-    /// <summary>When a partition that had failed, or a trial, has last succeeded here.</summary>
+    /// <summary>When a partition that had failed, or a probe, has last succeeded here.</summary>
     public TimeSpan LastRecovery { get; init; }
 
     /// <summary>Null unless work has failed here, and then run at another member.</summary>
-    public Sickness? Sickness { get; init; }
+    public Quarantine? Quarantine { get; init; }
 
     public MemberState Drain(TimeSpan until) => this with { WaitsUntil = until, IsDraining = true };
 
@@ -92,21 +92,21 @@ internal sealed record MemberState(string Value, LeaseId Lease, int Partitions, 
     }
 }
 
-/// <summary>A sick member keeps the partitions that work, and gets one more from time to time, as a trial.</summary>
-/// <param name="Since">When it was found to be sick.</param>
-/// <param name="RestsUntil">The end of its current rest; zero after that, when a trial is due.</param>
-/// <param name="Probation">How long the work of a trial must run.</param>
-internal sealed record Sickness(TimeSpan Since, TimeSpan RestsUntil, TimeSpan Probation)
+/// <summary>An unhealthy member keeps the partitions that work, and gets one more from time to time, as a probe.</summary>
+/// <param name="Since">When it was found to be unhealthy.</param>
+/// <param name="CooldownEnd">The end of its current cooldown; zero after that, when a probe is due.</param>
+/// <param name="Probation">How long the work of a probe must run.</param>
+internal sealed record Quarantine(TimeSpan Since, TimeSpan CooldownEnd, TimeSpan Probation)
 {
-    private static readonly TimeSpan MinRest = TimeSpan.FromSeconds(20), MaxRest = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan MinCooldown = TimeSpan.FromSeconds(20), MaxCooldown = TimeSpan.FromMinutes(10);
 
     [JsonIgnore]
-    public bool IsResting => RestsUntil > TimeSpan.Zero;
+    public bool IsInCooldown => CooldownEnd > TimeSpan.Zero;
 
-    /// <summary>Each trial interrupts a partition, so they get rarer: a rest lasts an eighth of the sickness so far.</summary>
-    public static Sickness Continue(Sickness? earlier, TimeSpan probation, TimeSpan now)
+    /// <summary>Each probe interrupts a partition, so they get rarer: a cooldown lasts an eighth of the quarantine so far.</summary>
+    public static Quarantine Continue(Quarantine? earlier, TimeSpan probation, TimeSpan now)
     {
         var since = earlier?.Since ?? now;
-        return new(since, now + Durations.Min(Durations.Max((now - since) / 8, MinRest), MaxRest), probation);
+        return new(since, now + Durations.Min(Durations.Max((now - since) / 8, MinCooldown), MaxCooldown), probation);
     }
 }

@@ -46,7 +46,7 @@ internal abstract record WorkerCommand
 
     public sealed record ForLeases(LeaseCommand Command) : WorkerCommand;
 
-    /// <summary>Changes nothing. It is no query, because only a command has the date of the cluster.</summary>
+    /// <summary>Changes nothing. It is no query, because only a command has the cluster's wall clock.</summary>
     public sealed record ReadJob(string Group) : WorkerCommand;
 
     /// <summary>Adds a job, or changes its schedule.</summary>

@@ -74,7 +74,7 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
     /// <returns>
     /// A cold observable: each subscription runs the work by itself. Values arrive one at a time, on the thread on which the work emits
     /// them. It completes when the member leaves. An error of the work does not reach the observer: it counts like an exception in
-    /// <see cref="RunWhileOwnerAsync"/>, so the work is subscribed again after a pause.
+    /// <see cref="RunWhileOwnerAsync"/>, so the work is subscribed again after a backoff.
     /// </returns>
     /// <exception cref="InvalidOperationException">The group has no partitions.</exception>
     /// <remarks>

@@ -22,7 +22,7 @@ internal sealed record PartitionWork(Func<OwnedPartition, Func<bool>, Cancellati
 /// <summary>Carries out what the <see cref="WorkerSchedule"/> of one member decides. Thread-safe.</summary>
 internal sealed class WorkerRunner : IDisposable
 {
-    private const string SickText = "this process gets fewer partitions, because work has failed here and runs elsewhere";
+    private const string UnhealthyText = "this process gets fewer partitions, because work has failed here and runs elsewhere";
 
     /// <summary>Enough for a fail-over. Without a cluster, a longer wait would only delay the end of the process.</summary>
     private static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(3);
@@ -192,7 +192,7 @@ internal sealed class WorkerRunner : IDisposable
 
         void OnView(MemberView view)
         {
-            if (!held.Lost.IsCancellationRequested) memberProblem = view.Standing == MemberStanding.Sick ? SickText : null;
+            if (!held.Lost.IsCancellationRequested) memberProblem = view.Standing == MemberStanding.Unhealthy ? UnhealthyText : null;
             if (view.Standing != standing && Explain(view.Standing) is { } text)
                 services.Log(logger => logger.ShareWithheld(key.Group, text));
             standing = view.Standing;
@@ -203,7 +203,7 @@ internal sealed class WorkerRunner : IDisposable
 
     private string? Explain(MemberStanding standing) => standing switch
     {
-        MemberStanding.Sick => SickText,
+        MemberStanding.Unhealthy => UnhealthyText,
         MemberStanding.OtherNumber => TextFormat.Invariant($"this process waits until most members ask for its {partitions} partitions"),
         MemberStanding.Waiting => "this process waits, because members have died soon after their start, or its node is leaving",
         _ => null,

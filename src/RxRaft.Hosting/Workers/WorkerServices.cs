@@ -26,7 +26,7 @@ internal sealed record WorkerServices(
         RaftQuery<WorkerTable, TArgument, T> query, TArgument argument, Func<RejectionCause, bool> isTemporary) =>
         Client.Observe(query, argument).Select(value => value.Result).RetryWhen(failures => failures.SelectMany(failure =>
             failure is RaftRequestException { Failure: RequestFailure.Rejected, Cause: var cause } && isTemporary(cause)
-                ? Observable.Timer(WorkerSchedule.RetryPause, Scheduler)
+                ? Observable.Timer(WorkerSchedule.RetryBackoff, Scheduler)
                 : Observable.Throw<long>(failure)));
 
     public void CountFailure(string group)

@@ -78,7 +78,7 @@ internal sealed class WorkerStateMachine(int maxMembers = 2_000, int maxGroups =
         void Add(Timer<WorkerCommand> other) => timer = timer.Match(other.Or, other);
     }
 
-    public override WorkerTable ApplyRestore(WorkerTable state, bool isCopy, ApplyContext context) =>
+    public override WorkerTable ApplyRestore(WorkerTable state, bool isClone, ApplyContext context) =>
         state with { Leases = state.Leases.ApplyRestore(context) };
 
     public override (WorkerTable State, WorkerResult Result) Apply(WorkerTable state, WorkerCommand command, ApplyContext context)

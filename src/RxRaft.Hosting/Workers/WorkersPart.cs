@@ -55,7 +55,7 @@ internal static class WorkersPart
     {
         MemberStanding.NoWork => "no work",
         MemberStanding.OtherNumber => $"wants {member.Partitions} partitions",
-        MemberStanding.Sick => "sick",
+        MemberStanding.Unhealthy => "unhealthy",
         MemberStanding.Waiting => "waiting",
         _ => "ready",
     };

@@ -32,7 +32,7 @@ internal sealed class OrleansStateMachine() : JsonStateMachine<OrleansState, Orl
     /// <summary>
     /// Removes all silos, and so the gateways. New silos would otherwise join those of the old cluster, which may still run elsewhere.
     /// </summary>
-    public override OrleansState ApplyRestore(OrleansState state, bool isCopy, ApplyContext context) =>
+    public override OrleansState ApplyRestore(OrleansState state, bool isClone, ApplyContext context) =>
         state.Tables.Fold(state, (current, table) => Apply(current, new RemoveAllSilos(table.ClusterId), context).State);
 
     private static OrleansState? TryApply(OrleansState state, OrleansCommand command, string eTag) => command switch

@@ -4,7 +4,7 @@ using System.Runtime.CompilerServices;
 
 namespace RxRaft.Testing;
 
-/// <summary>Judges the method <c>Equals</c> of a type by its declaration.</summary>
+/// <summary>Assesses the method <c>Equals</c> of a type by its declaration.</summary>
 internal static class OwnEquality
 {
     /// <summary>These compare their items by the equality of the items.</summary>

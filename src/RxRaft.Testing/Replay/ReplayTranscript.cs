@@ -38,7 +38,8 @@ internal static class ReplayTranscript
         Input.Bootstrap(var request) => $"{self}  {request} requests a bootstrap",
         Input.TrustStorage(var request) => $"{self}  {request} requests trust in the storage",
         Input.FinishUpgrade(var request) => $"{self}  {request} requests the end of the upgrade",
-        Input.UpgradeTried trial => $"{self}  the trial of the upgrade at {trial.Index} {(trial.Problem.IsSome ? "fails" : "succeeds")}",
+        Input.UpgradeTried dryRun =>
+            $"{self}  the dry run of the upgrade at {dryRun.Index} {(dryRun.Problem.IsSome ? "fails" : "succeeds")}",
         Input.PartRequested(var part) => $"{self}  needs {PartLevel.Describe(part)}",
         Input.EndPause(var request, var pause) => $"{self}  {request} requests the end of the pause {pause}",
         Input.TakeSnapshot(var request) => $"{self}  {request} requests a snapshot",

@@ -5,8 +5,8 @@ namespace RxRaft.Testing;
 /// <summary>Runs an application around each node of one cluster. RxRaft.Hosting.Testing implements it with .NET hosts.</summary>
 internal interface INodeHosts : IDisposable
 {
-    /// <summary>By how much the date of the applications is ahead of the cluster's scheduler.</summary>
-    TimeSpan DateOffset { get; }
+    /// <summary>By how much the wall clock of the applications is ahead of the cluster's scheduler.</summary>
+    TimeSpan WallClockOffset { get; }
 
     /// <summary>Creates the process for one start of a node. It does not run yet.</summary>
     INodeHost Create(SimulatedNode node);
@@ -14,8 +14,8 @@ internal interface INodeHosts : IDisposable
     /// <summary>Called after a crash that has ended only the process of a node, and not its machine.</summary>
     void OnKilled(NodeId node);
 
-    /// <inheritdoc cref="SimulatedCluster.AdvanceDate"/>
-    void AdvanceDate(TimeSpan duration);
+    /// <inheritdoc cref="SimulatedCluster.AdvanceWallClock"/>
+    void AdvanceWallClock(TimeSpan duration);
 
     /// <summary>Finishes the work that is due at this instant.</summary>
     /// <exception cref="PropertyViolationException">A service has failed, or has left virtual time. Thrown only once.</exception>

@@ -48,7 +48,7 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
         determinism = new(properties);
         if (options.CheckDeterminism) options = determinism.AddTo(options);
         nodesById = NodeMap.From(Nodes.Select(id => (id, new SimulatedNode(
-            id, options, scheduler, Network, random.Fork(), () => Now, GetDate, PublishEvent, OnEffectStarting)))
+            id, options, scheduler, Network, random.Fork(), () => Now, GetTrueWallClock, PublishEvent, OnEffectStarting)))
             .ToList());
         Hosts = options.CreateHosts?.Invoke(this);
     }
@@ -228,19 +228,19 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     /// <param name="offset">By how much it is ahead of the cluster's scheduler; negative if it is behind. By default 0.</param>
     public void SetWallClockOffset(NodeId node, TimeSpan offset) => nodesById[node].WallClockOffset = offset;
 
-    /// <summary>Moves the date of all nodes and clients ahead, so that a test need not simulate the hours until a nightly job.</summary>
+    /// <summary>Moves the wall clock of all nodes and clients ahead, so a test need not simulate the hours until a nightly job.</summary>
     /// <remarks>
-    /// Run the cluster for some seconds afterwards: timers of state machines at a date that has passed then fire. Waits of services for
+    /// Run the cluster for some seconds afterwards: wall-clock timers of state machines that are due then fire. Waits of services for
     /// more than two minutes, on the injected <c>TimeProvider</c> or <c>IScheduler</c>, end earlier by this duration. Shorter waits,
     /// stopwatches, leases, <see cref="ApplyContext.ElapsedTime"/> and <see cref="Now"/> do not change. Rx's <c>Delay</c> uses a stopwatch.
     /// </remarks>
     /// <exception cref="ArgumentOutOfRangeException">The duration is negative.</exception>
-    public void AdvanceDate(TimeSpan duration)
+    public void AdvanceWallClock(TimeSpan duration)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(duration, TimeSpan.Zero);
         Hosts?.Settle();
         SkippedTime += duration;
-        Hosts?.AdvanceDate(duration);
+        Hosts?.AdvanceWallClock(duration);
     }
 
     /// <summary>
@@ -402,11 +402,11 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     /// <summary>Null if the node does not run. Its host may.</summary>
     internal RaftNode? FindNode(NodeId node) => nodesById[node].Node;
 
-    /// <summary>The sum of all calls of <see cref="AdvanceDate"/>.</summary>
+    /// <summary>The sum of all calls of <see cref="AdvanceWallClock"/>.</summary>
     internal TimeSpan SkippedTime { get; private set; }
 
-    /// <summary>What a right wall clock shows. With services it is their date, which they may compare with that of a command.</summary>
-    internal DateTimeOffset GetDate() => Scheduler.Now + SkippedTime + (Hosts?.DateOffset ?? TimeSpan.Zero);
+    /// <summary>What a right wall clock shows. With services it is their time, which they may compare with that of a command.</summary>
+    internal DateTimeOffset GetTrueWallClock() => Scheduler.Now + SkippedTime + (Hosts?.WallClockOffset ?? TimeSpan.Zero);
 
     internal DateTimeOffset GetWallClock(NodeId node) => nodesById[node].GetWallClock();
 

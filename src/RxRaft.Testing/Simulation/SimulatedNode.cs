@@ -17,7 +17,7 @@ internal sealed class SimulatedNode
     private readonly PausingScheduler processScheduler;
     private readonly DriftingScheduler clockScheduler;
     private readonly PausingScheduler applyScheduler;
-    private readonly Func<DateTimeOffset> getDate;
+    private readonly Func<DateTimeOffset> getTrueWallClock;
     private IStopwatch stopwatch;
     private NodeRun currentRun = new(seed: null);
 
@@ -28,19 +28,19 @@ internal sealed class SimulatedNode
     /// <param name="network">The network of the cluster.</param>
     /// <param name="random">A random number generator for this node only.</param>
     /// <param name="getNow">Returns the simulated time of the cluster.</param>
-    /// <param name="getDate">Returns what a right wall clock shows.</param>
+    /// <param name="getTrueWallClock">Returns what a right wall clock shows.</param>
     /// <param name="publishEvent">Receives the events of this node.</param>
     /// <param name="onEffectStarting">
     /// Called before each effect of the node. Returns the moment at which the node crashes in it, or none.
     /// </param>
     public SimulatedNode(
         NodeId id, SimulatedClusterOptions options, IScheduler scheduler, SimulatedNetwork network, SeededRandom random,
-        Func<TimeSpan> getNow, Func<DateTimeOffset> getDate, Action<SimulationEvent> publishEvent,
+        Func<TimeSpan> getNow, Func<DateTimeOffset> getTrueWallClock, Action<SimulationEvent> publishEvent,
         Func<NodeId, Effect, Option<CrashMoment>> onEffectStarting)
     {
         (this.id, this.options, this.network, this.random) = (id, options, network, random);
         (this.getNow, this.publishEvent, this.onEffectStarting) = (getNow, publishEvent, onEffectStarting);
-        this.getDate = getDate;
+        this.getTrueWallClock = getTrueWallClock;
         Deployment = new(id, options);
         var maxDeviation = options.MaxClockDrift / 2;
         processScheduler = new PausingScheduler(scheduler);
@@ -206,7 +206,7 @@ internal sealed class SimulatedNode
 
     /// <summary>Virtual time begins in the year 1, before which there is no date.</summary>
     public DateTimeOffset GetWallClock() =>
-        new(Math.Max(0, getDate().UtcTicks + WallClockOffset.Ticks), TimeSpan.Zero);
+        new(Math.Max(0, getTrueWallClock().UtcTicks + WallClockOffset.Ticks), TimeSpan.Zero);
 
     private void StopSilently(RaftNode? running)
     {

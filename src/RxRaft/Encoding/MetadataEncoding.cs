@@ -18,7 +18,7 @@ internal static class MetadataEncoding
         ConfiguredTimeouts = ToProto(info.ConfiguredTimeouts),
         Timeouts           = info.Timeouts == info.ConfiguredTimeouts ? null : ToProto(info.Timeouts),
         Parts              = info.Parts.Equals(NodeInfo.DefaultParts) ? null : ToProto(info.Parts),
-        UpgradeTrial       = (uint)info.UpgradeTrial,
+        UpgradeDryRun      = (uint)info.UpgradeDryRun,
         FeatureLevelLimit  = info.FeatureLevelLimit ?? 0,
         Address            = info.Address ?? "",
         ServesLeaseReads   = info.ServesLeaseReads,
@@ -32,7 +32,7 @@ internal static class MetadataEncoding
             FromProto(proto.ConfiguredTimeouts), FromProto(proto.Timeouts ?? proto.ConfiguredTimeouts))
         {
             Parts             = proto.Parts is null ? NodeInfo.DefaultParts : FromProto(proto.Parts),
-            UpgradeTrial      = (UpgradeTrialResult)Math.Min(proto.UpgradeTrial, (uint)UpgradeTrialResult.Failed),
+            UpgradeDryRun     = (UpgradeDryRunResult)Math.Min(proto.UpgradeDryRun, (uint)UpgradeDryRunResult.Failed),
             FeatureLevelLimit = proto.FeatureLevelLimit > 0 ? proto.FeatureLevelLimit : null,
             ServesLeaseReads  = proto.ServesLeaseReads,
             LeaderPriority    = Math.Clamp(proto.LeaderPriority, -1, int.MaxValue - 1) + 1,
@@ -50,7 +50,7 @@ internal static class MetadataEncoding
             Pauses       = (uint)metadata.Pauses,
             RestoreIndex = metadata.RestoreIndex.Value,
             RestoreTerm  = metadata.RestoreTerm.Value,
-            IsCopy       = metadata.IsCopy,
+            IsClone      = metadata.IsClone,
         };
         if (metadata.FeatureLevel != 1) proto.FeatureLevel = metadata.FeatureLevel;
         foreach (var (node, disk) in metadata.Disks) proto.Disks.Add(node.Value, disk.Value);
@@ -73,7 +73,7 @@ internal static class MetadataEncoding
             Pauses       = (ClusterPauses)(proto.Pauses & int.MaxValue),
             RestoreIndex = new(proto.RestoreIndex),
             RestoreTerm  = new(proto.RestoreTerm),
-            IsCopy       = proto.IsCopy,
+            IsClone      = proto.IsClone,
             Addresses    = NodeMap.From(proto.Addresses.Select(address => (new NodeId(address.Key), address.Value))),
             AddressChanges = NodeMap.From(proto.AddressChanges.Select(change =>
                 (new NodeId(change.Key), new AddressChange(change.Value.Previous, change.Value.Announced)))),

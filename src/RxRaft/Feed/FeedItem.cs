@@ -63,7 +63,7 @@ public abstract record FeedItem<TState, TCommand, TResult>
             $"Applied {{ Position = {Position}, Command = {Command}, Result = {(HasResult ? result : "missing")} }}";
     }
 
-    /// <summary>The subscriber is current. Repeated about once a second, so a longer silence means trouble.</summary>
+    /// <summary>The subscriber is current. Repeated about once a second, so a longer silence means a fault.</summary>
     /// <param name="Position">All commands up to here have been delivered.</param>
     /// <remarks>
     /// A leader has confirmed with a quorum that the earlier items contain every command that had completed before the subscription,

@@ -5,7 +5,7 @@ using System.Threading;
 namespace RxRaft;
 
 /// <summary>What one subscriber has decoded or encoded for the latest commands, so that the others need not. Thread-safe.</summary>
-/// <remarks>An index has one place in a table, which is read without a lock. Threads that miss it at once add equal values.</remarks>
+/// <remarks>An index has one slot in a table, which is read without a lock. Threads that miss it at once add equal values.</remarks>
 /// <param name="windowBytes">The size of the window. The values take a sixteenth of that, but the latest one is always kept.</param>
 internal sealed class RecentValues<T>(int windowBytes)
 {
@@ -21,7 +21,7 @@ internal sealed class RecentValues<T>(int windowBytes)
 
     public bool TryGet(FeedPosition position, [MaybeNullWhen(false)] out T value)
     {
-        if (table?[GetPlace(position)] is { } entry && entry.Position == position)
+        if (table?[GetSlot(position)] is { } entry && entry.Position == position)
         {
             value = entry.Value;
             return true;
@@ -43,17 +43,17 @@ internal sealed class RecentValues<T>(int windowBytes)
             while (totalBytes > maxBytes && byAge.TryDequeue(out var oldest))
             {
                 totalBytes -= oldest.Bytes;
-                ref var place = ref table[GetPlace(oldest.Position)];
-                if (ReferenceEquals(place, oldest)) place = null;
+                ref var slot = ref table[GetSlot(oldest.Position)];
+                if (ReferenceEquals(slot, oldest)) slot = null;
             }
 
             byAge.Enqueue(entry);
-            Volatile.Write(ref table[GetPlace(position)], entry);
+            Volatile.Write(ref table[GetSlot(position)], entry);
             return value;
         }
     }
 
-    private static ulong GetPlace(FeedPosition position) => position.Index.Value % Capacity;
+    private static ulong GetSlot(FeedPosition position) => position.Index.Value % Capacity;
 
     private sealed record Entry(FeedPosition Position, T Value, long Bytes);
 }

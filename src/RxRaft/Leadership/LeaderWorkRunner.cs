@@ -9,7 +9,7 @@ namespace RxRaft;
 
 /// <summary>What all leader work of a node shares.</summary>
 /// <param name="Leases">The node's lease.</param>
-/// <param name="Timers">Ends the pauses before restarts. It must not run code of the application.</param>
+/// <param name="Timers">Ends the backoffs before restarts. It must not run code of the application.</param>
 /// <param name="Now">The node's clock.</param>
 /// <param name="Cancel">Cancels the token of the work at once. Its callbacks may run later.</param>
 /// <param name="LogFailure">Gets the name of the work, its term, its exception, and whether it was already being stopped.</param>

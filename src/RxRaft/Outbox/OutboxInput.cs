@@ -1,7 +1,7 @@
 namespace RxRaft;
 
 /// <summary>The outbox in the latest state of a node.</summary>
-/// <param name="WallClock">The date at which it was read.</param>
+/// <param name="WallClock">The wall-clock time at which it was read.</param>
 /// <param name="Outbox">None if the state has none.</param>
 /// <param name="Problem">Describes the exception of the function that selects the outbox, if there was one.</param>
 internal sealed record OutboxView<T>(DateTimeOffset WallClock, Option<Outbox<T>> Outbox, Option<string> Problem = default);

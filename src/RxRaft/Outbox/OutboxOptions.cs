@@ -15,16 +15,16 @@ public sealed record OutboxOptions
     /// <summary>The time after which a handler is cancelled, which counts as a failure. By default 1 min.</summary>
     public TimeSpan HandlerTimeout { get; init; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>The pause after the first failure of an item. It doubles with each further one. By default 1 s.</summary>
+    /// <summary>The backoff after the first failure of an item. It doubles with each further one. By default 1 s.</summary>
     public TimeSpan RetryDelay { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>The longest pause between two attempts of an item. By default 1 min.</summary>
+    /// <summary>The longest backoff between two attempts of an item. By default 1 min.</summary>
     public TimeSpan MaxRetryDelay { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>The age at which an item raises <see cref="AlarmKind.OutboxStuck"/>. It is not dropped. By default 1 min.</summary>
     public TimeSpan AlarmAge { get; init; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>Returns the pause after this many failures in a row, from 1.</summary>
+    /// <summary>Returns the backoff after this many failures in a row, from 1.</summary>
     internal TimeSpan GetRetryDelay(int failures) =>
         new((long)Math.Min(MaxRetryDelay.Ticks, RetryDelay.Ticks * Math.Pow(2, failures - 1)));
 

@@ -6,7 +6,7 @@ namespace RxRaft;
 
 /// <summary>Decides when the items of an outbox are attempted, and when they are late.</summary>
 /// <remarks>
-/// An item waits for its group, then for its due time, and then for a place. It keeps the place until its removal is applied. So a
+/// An item waits for its group, then for its due time, and then for a slot. It keeps the slot until its removal is applied. So a
 /// fail-over repeats few items, and never one whose successor in its group has begun. Attempts outlast a lease, because a handler may
 /// ignore its cancellation. Only the first step of a lease looks at the whole backlog.
 /// </remarks>
@@ -16,7 +16,7 @@ internal sealed record OutboxSchedule<T>(OutboxOptions Options) : IReducer<Outbo
     /// <remarks>A later failure is slow. That includes the timeouts of the handler itself, which are often shorter than ours.</remarks>
     private static readonly TimeSpan SlowAttemptTime = TimeSpan.FromSeconds(1);
 
-    /// <summary>A failed retry keeps its place this long. In a large backlog some retry is always due, and they would spin.</summary>
+    /// <summary>A failed retry keeps its slot this long. In a large backlog some retry is always due, and they would spin.</summary>
     private static readonly TimeSpan Cooldown = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The time in which a handler must return after its timeout.</summary>
@@ -63,26 +63,26 @@ internal sealed record OutboxSchedule<T>(OutboxOptions Options) : IReducer<Outbo
     private ImmutableDictionary<string, ImmutableSortedSet<OutboxTicket>> Groups { get; init; } =
         ImmutableDictionary<string, ImmutableSortedSet<OutboxTicket>>.Empty;
 
-    private ImmutableSortedSet<OutboxTicket> Pauses { get; init; } = [];
+    private ImmutableSortedSet<OutboxTicket> Backoffs { get; init; } = [];
 
-    private OutboxPlaces Places { get; init; } = new(Options.Concurrency, Options.ReceiverConcurrency);
+    private OutboxSlots Slots { get; init; } = new(Options.Concurrency, Options.ReceiverConcurrency);
 
-    private ImmutableDictionary<string, Place> Running { get; init; } = ImmutableDictionary<string, Place>.Empty;
+    private ImmutableDictionary<string, Slot> Running { get; init; } = ImmutableDictionary<string, Slot>.Empty;
 
     private ImmutableHashSet<string> RunningGroups { get; init; } = [];
 
-    private ImmutableSortedSet<OutboxTicket> PlaceTimers { get; init; } = [];
+    private ImmutableSortedSet<OutboxTicket> SlotTimers { get; init; } = [];
 
     public Decision<OutboxSchedule<T>, OutboxEffect<T>> Step(OutboxInput<T> input, MonotonicTime now)
     {
         var next = (this with { Now = now }).UpdatePermission(input.Event).Observe(input.View);
         if (input.Event is OutboxEvent.AttemptEnded end) next = next.OnAttemptEnded(end);
-        while (GetFirstTime(next.PlaceTimers) <= now) next = next.OnPlaceTimer(next.Running[next.PlaceTimers.Min.Key]);
-        while (GetFirstTime(next.Pauses) <= now) next = next.OnPauseEnded(next.Pauses.Min);
+        while (GetFirstTime(next.SlotTimers) <= now) next = next.OnSlotTimer(next.Running[next.SlotTimers.Min.Key]);
+        while (GetFirstTime(next.Backoffs) <= now) next = next.OnBackoffEnded(next.Backoffs.Min);
 
         Decision<OutboxSchedule<T>, OutboxEffect<T>> decision = next;
         if (next.IsWorking != IsWorking) decision = decision.With(new OutboxEffect<T>.SetWorking(next.IsWorking));
-        while (next.MayStart && decision.State.Places.FindNext().Case is string key) decision = decision.Then(state => state.Start(key));
+        while (next.MayStart && decision.State.Slots.FindNext().Case is string key) decision = decision.Then(state => state.Start(key));
 
         next = decision.State.UpdateAlarm(input.View.WallClock).UpdateDeadline();
         decision = decision with { State = next };
@@ -110,7 +110,7 @@ internal sealed record OutboxSchedule<T>(OutboxOptions Options) : IReducer<Outbo
     /// <remarks>Under load almost every step postpones the deadline. An early tick costs less than setting a timer each time.</remarks>
     private OutboxSchedule<T> UpdateDeadline()
     {
-        var needed = MonotonicTime.Min(AlarmDeadline, MonotonicTime.Min(GetFirstTime(Pauses), GetFirstTime(PlaceTimers)));
+        var needed = MonotonicTime.Min(AlarmDeadline, MonotonicTime.Min(GetFirstTime(Backoffs), GetFirstTime(SlotTimers)));
         return Deadline > Now && Deadline <= needed ? this : this with { Deadline = needed };
     }
 
@@ -132,7 +132,7 @@ internal sealed record OutboxSchedule<T>(OutboxOptions Options) : IReducer<Outbo
     }
 
     private OutboxSchedule<T> Reset(ImmutableList<OutboxItem<T>> items) => items.Aggregate(
-        this with { Entries = Entries.Clear(), Groups = Groups.Clear(), Pauses = [], Places = Places.ClearQueues() },
+        this with { Entries = Entries.Clear(), Groups = Groups.Clear(), Backoffs = [], Slots = Slots.ClearQueues() },
         (schedule, item) => schedule.Track(item));
 
     private OutboxSchedule<T> Track(OutboxItem<T> item)
@@ -152,8 +152,8 @@ internal sealed record OutboxSchedule<T>(OutboxOptions Options) : IReducer<Outbo
         var next = this with
         {
             Entries = Entries.Remove(key),
-            Pauses = Pauses.Remove(entry.Due),
-            Places = Places.Remove(entry.Lane, entry.Due),
+            Backoffs = Backoffs.Remove(entry.Due),
+            Slots = Slots.Remove(entry.Lane, entry.Due),
         };
         if (entry.Item.Group is not { } group) return next;
 
@@ -170,12 +170,12 @@ internal sealed record OutboxSchedule<T>(OutboxOptions Options) : IReducer<Outbo
         if (key is null || Running.ContainsKey(key) || !Entries.TryGetValue(key, out var entry)) return this;
 
         return entry.Due.Time > Now
-            ? this with { Pauses = Pauses.Add(entry.Due) }
-            : this with { Places = Places.Enqueue(entry.Lane, entry.Due, entry.HasFailedSlowly) };
+            ? this with { Backoffs = Backoffs.Add(entry.Due) }
+            : this with { Slots = Slots.Enqueue(entry.Lane, entry.Due, entry.HasFailedSlowly) };
     }
 
-    private OutboxSchedule<T> OnPauseEnded(OutboxTicket due) =>
-        this with { Pauses = Pauses.Remove(due), Places = Places.Enqueue(Entries[due.Key].Lane, due, Entries[due.Key].HasFailedSlowly) };
+    private OutboxSchedule<T> OnBackoffEnded(OutboxTicket due) =>
+        this with { Backoffs = Backoffs.Remove(due), Slots = Slots.Enqueue(Entries[due.Key].Lane, due, Entries[due.Key].HasFailedSlowly) };
 
     private Decision<OutboxSchedule<T>, OutboxEffect<T>> Start(string key)
     {
@@ -185,52 +185,52 @@ internal sealed record OutboxSchedule<T>(OutboxOptions Options) : IReducer<Outbo
 
         var started = this with
         {
-            Places = Places.Take(entry.Lane),
+            Slots = Slots.Take(entry.Lane),
             RunningGroups = item.Group is { } group ? RunningGroups.Add(group) : RunningGroups,
         };
         return new(
-            started.SetPlace(new(entry, Now, entry.Due), item.Receiver is null ? Now + SlowAttemptTime : MonotonicTime.Never),
+            started.SetSlot(new(entry, Now, entry.Due), item.Receiver is null ? Now + SlowAttemptTime : MonotonicTime.Never),
             new OutboxEffect<T>.Start(new(item, entry.Failures + 1, entry.IsHandled)));
     }
 
     private OutboxSchedule<T> OnAttemptEnded(OutboxEvent.AttemptEnded end)
     {
-        var place = Running[end.Key];
-        var hasFailedSlowly = !end.IsHandled && end.Failure.IsSome && Now - place.Since >= SlowAttemptTime;
-        var next = this with { Places = Places.OnAttemptEnded(place.Entry.Lane, hasFailedSlowly) };
-        if (!Entries.TryGetValue(end.Key, out var entry)) return next.Release(place);
+        var slot = Running[end.Key];
+        var hasFailedSlowly = !end.IsHandled && end.Failure.IsSome && Now - slot.Since >= SlowAttemptTime;
+        var next = this with { Slots = Slots.OnAttemptEnded(slot.Entry.Lane, hasFailedSlowly) };
+        if (!Entries.TryGetValue(end.Key, out var entry)) return next.Release(slot);
 
         var due = entry.Due with { Time = Now + Options.GetRetryDelay(entry.Failures + 1) };
         var failed = entry with { Due = due, Failures = entry.Failures + 1, IsHandled = end.IsHandled, Failure = end.Failure };
         next = next with { Entries = Entries.SetItem(end.Key, failed with { HasFailedSlowly = hasFailedSlowly }) };
         return entry.Failures == 0
-            ? next.Release(place)
-            : next.SetPlace(place with { HasEnded = true }, MonotonicTime.Min(due.Time, Now + Cooldown));
+            ? next.Release(slot)
+            : next.SetSlot(slot with { HasEnded = true }, MonotonicTime.Min(due.Time, Now + Cooldown));
     }
 
-    private OutboxSchedule<T> OnPlaceTimer(Place place) => place.HasEnded
-        ? Release(place)
-        : (this with { Places = Places.Exempt(place.Entry.Lane) }).SetPlace(place with { IsExempt = true }, MonotonicTime.Never);
+    private OutboxSchedule<T> OnSlotTimer(Slot slot) => slot.HasEnded
+        ? Release(slot)
+        : (this with { Slots = Slots.Exempt(slot.Entry.Lane) }).SetSlot(slot with { IsExempt = true }, MonotonicTime.Never);
 
-    private OutboxSchedule<T> SetPlace(Place place, MonotonicTime deadline)
+    private OutboxSchedule<T> SetSlot(Slot slot, MonotonicTime deadline)
     {
-        var timer = place.Timer with { Time = deadline };
+        var timer = slot.Timer with { Time = deadline };
         return this with
         {
-            Running = Running.SetItem(timer.Key, place with { Timer = timer }),
-            PlaceTimers = PlaceTimers.Remove(place.Timer).Add(timer),
+            Running = Running.SetItem(timer.Key, slot with { Timer = timer }),
+            SlotTimers = SlotTimers.Remove(slot.Timer).Add(timer),
         };
     }
 
-    private OutboxSchedule<T> Release(Place place)
+    private OutboxSchedule<T> Release(Slot slot)
     {
-        var item = place.Entry.Item;
+        var item = slot.Entry.Item;
         var released = this with
         {
             Running = Running.Remove(item.Key),
             RunningGroups = item.Group is { } group ? RunningGroups.Remove(group) : RunningGroups,
-            PlaceTimers = PlaceTimers.Remove(place.Timer),
-            Places = Places.Release(place.Entry.Lane, place.IsExempt),
+            SlotTimers = SlotTimers.Remove(slot.Timer),
+            Slots = Slots.Release(slot.Entry.Lane, slot.IsExempt),
         };
         return released.EnqueueFirstOfGroup(item);
     }
@@ -240,7 +240,7 @@ internal sealed record OutboxSchedule<T>(OutboxOptions Options) : IReducer<Outbo
         if (Outbox.Case is not Outbox<T> { Items: [var oldest, ..] })
             return this with { Lateness = None, AlarmDeadline = MonotonicTime.Never };
 
-        // The date also counts the time under earlier leaders. The node's own clock counts even if the date is wrong.
+        // The wall clock also counts the time under earlier leaders. The node's monotonic clock counts even if the wall clock is wrong.
         var entry = Entries[oldest.Key];
         var age = new TimeSpan(Math.Max((wallClock - oldest.AddedAt).Ticks, (Now - entry.Arrival.Time).Ticks));
         if (age < Options.AlarmAge) return this with { Lateness = None, AlarmDeadline = Now + (Options.AlarmAge - age) };
@@ -253,7 +253,7 @@ internal sealed record OutboxSchedule<T>(OutboxOptions Options) : IReducer<Outbo
 
     private string DescribeWait(Entry entry) => (Running.GetValueOrDefault(entry.Item.Key), entry.Failure.Case) switch
     {
-        ({ } place, _) when Now - place.Since >= Options.HandlerTimeout + CancellationGrace =>
+        ({ } slot, _) when Now - slot.Since >= Options.HandlerTimeout + CancellationGrace =>
             "its handler hangs, and ignores the cancellation. Restart the node",
         (_, string failure) when entry.IsHandled => $"its work is done, but its removal fails with {failure}",
         (_, string failure) => $"its handler throws {failure}",
@@ -269,6 +269,6 @@ internal sealed record OutboxSchedule<T>(OutboxOptions Options) : IReducer<Outbo
         public OutboxLane Lane => OutboxLane.For(Item.Receiver, Failures, HasFailedSlowly);
     }
 
-    /// <summary>The place of an attempt, with the entry as it was at the start.</summary>
-    private sealed record Place(Entry Entry, MonotonicTime Since, OutboxTicket Timer, bool IsExempt = false, bool HasEnded = false);
+    /// <summary>The slot of an attempt, with the entry as it was at the start.</summary>
+    private sealed record Slot(Entry Entry, MonotonicTime Since, OutboxTicket Timer, bool IsExempt = false, bool HasEnded = false);
 }

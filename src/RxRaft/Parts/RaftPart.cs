@@ -12,7 +12,8 @@ public abstract class RaftPart
         if (!PartLevel.IsValidName(name))
             throw new ArgumentException(TextFormat.Invariant(
                 $"A part has the name '{name}': use 1 to {PartLevel.MaxNameLength} of the characters a-z, 0-9 and '-'"), nameof(name));
-        if (name == ClientRights.Main) throw new ArgumentException($"The name '{name}' is reserved: give the part another", nameof(name));
+        if (name == ClientPermissions.Main)
+            throw new ArgumentException($"The name '{name}' is reserved: give the part another", nameof(name));
 
         Name = name;
         Queries = queries.ToValueList();
@@ -63,7 +64,7 @@ public sealed class RaftPart<TState, TCommand, TResult> : RaftPart
     public IStateMachine<TState, TCommand, TResult> StateMachine { get; }
 
     /// <summary>Returns the tables that operators see of a state. By default none. Runs at a node, while commands are applied.</summary>
-    /// <remarks>The second argument is the current date at that node, so that a table can show ages.</remarks>
+    /// <remarks>The second argument is the current wall-clock time at that node, so that a table can show ages.</remarks>
     public Func<TState, DateTimeOffset, IEnumerable<PartTable>> Describe { get; init; } = (_, _) => [];
 
     /// <summary>Null if a client that may change the part may send every command.</summary>

@@ -33,7 +33,7 @@ internal sealed class StepReader(int maxItems)
             Kind.TrustStorage => new Input.TrustStorage(ReadSingleRequest(step)),
             Kind.EndPause => new Input.EndPause(ReadSingleRequest(step), TreeCodec.Read<ClusterPauses>(step.Value ?? new())),
             Kind.FinishUpgrade => new Input.FinishUpgrade(ReadSingleRequest(step)),
-            Kind.UpgradeTried => ReadUpgradeTrial(step),
+            Kind.UpgradeTried => ReadUpgradeDryRun(step),
             Kind.PartRequested => new Input.PartRequested(TreeCodec.Read<string>(step.Value ?? new())),
             Kind.TakeSnapshot => new Input.TakeSnapshot(ReadSingleRequest(step)),
             Kind.BeginShutdown => new Input.BeginShutdown(ReadSingleRequest(step)),
@@ -107,7 +107,7 @@ internal sealed class StepReader(int maxItems)
         return new(isStored, isAwaited);
     }
 
-    private static Input.UpgradeTried ReadUpgradeTrial(Journals.Step step)
+    private static Input.UpgradeTried ReadUpgradeDryRun(Journals.Step step)
     {
         var (duration, problem) = TreeCodec.Read<(TimeSpan, Option<string>)>(step.Value ?? new());
         return new(new(step.Index), duration, problem);

@@ -60,7 +60,7 @@ internal static class DataDirectory
         var probeWarnings = options.SkipsProbe
             ? []
             : await MemberProbe.RequireSilenceAsync(old, options, cancellationToken).ConfigureAwait(false);
-        var state = NewCluster.Create(old.Log, old.Term, node, DateTimeOffset.UtcNow, options.IsCopyOf(old));
+        var state = NewCluster.Create(old.Log, old.Term, node, DateTimeOffset.UtcNow, options.IsCloneOf(old));
         try
         {
             var files = RealFileSystem.OpenExisting(RealFileSystem.OpenOrCreate(directory).Directory, FileAccess.ReadWrite);

@@ -30,10 +30,10 @@ internal static class MemberProbe
     /// <inheritdoc cref="RequireSilenceAsync(StoppedStorage, RecoveryOptions, CancellationToken)"/>
     public static Task<Seq<string>> RequireSilenceAsync(BackupContents backup, RestoreOptions options, CancellationToken cancellationToken)
     {
-        var old = options.IsCopyOf(backup) ? ClusterConfiguration.Empty : backup.Log.Configuration;     // a copy runs beside it
+        var old = options.IsCloneOf(backup) ? ClusterConfiguration.Empty : backup.Log.Configuration;     // a clone runs beside it
         return RequireSilenceAsync(
             old.MemberSet, [.. GetTargets(options.Addresses, old.Metadata.Addresses)], options,
-            "first stop all nodes, also those with empty directories. For a copy beside a running cluster, give it another name with "
+            "first stop all nodes, also those with empty directories. For a clone beside a running cluster, give it another name with "
             + "--cluster. If only a proxy answers there, add --no-probe", cancellationToken);
     }
 

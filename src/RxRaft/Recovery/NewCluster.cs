@@ -19,14 +19,14 @@ internal static class NewCluster
     /// <param name="oldTerm">Its latest known term.</param>
     /// <param name="self">The only voter.</param>
     /// <param name="now">The wall clock.</param>
-    /// <param name="isCopy">Whether the new cluster has another name, so that the old one may still exist.</param>
+    /// <param name="isClone">Whether the new cluster has another name, so that the old one may still exist.</param>
     /// <param name="drawRandom">For simulations; by default real random numbers.</param>
     public static PersistentState Create(
-        RaftLog old, Term oldTerm, NodeId self, DateTimeOffset now, bool isCopy = false, Func<ulong>? drawRandom = null)
+        RaftLog old, Term oldTerm, NodeId self, DateTimeOffset now, bool isClone = false, Func<ulong>? drawRandom = null)
     {
         drawRandom ??= SegmentHeader.NewSalt;
         var latest   = old.Configuration.Metadata;
-        var identity = isCopy ? ClusterIdentity.FromRandom(drawRandom()) : latest.Identity.CreateSuccessor(drawRandom());
+        var identity = isClone ? ClusterIdentity.FromRandom(drawRandom()) : latest.Identity.CreateSuccessor(drawRandom());
         var disk     = new DiskId(drawRandom());
         var timeouts = latest.Timeouts;
         var position = new LogPosition(GetFirstTerm(oldTerm, now), old.LastIndex.Next);
@@ -38,8 +38,11 @@ internal static class NewCluster
             if (entries[i].Payload is Payload.Configure(var configuration))
                 entries[i] = entries[i] with { Payload = new Payload.Configure(Replace(configuration)) };
 
-        var pauses  = latest.Pauses | ClusterPauses.Service | (isCopy ? ClusterPauses.Outbox : ClusterPauses.None);
-        var restore = old.Configuration with { Metadata = latest with { Pauses = pauses, RestoreIndex = position.Index, IsCopy = isCopy } };
+        var pauses  = latest.Pauses | ClusterPauses.Service | (isClone ? ClusterPauses.Outbox : ClusterPauses.None);
+        var restore = old.Configuration with
+        {
+            Metadata = latest with { Pauses = pauses, RestoreIndex = position.Index, IsClone = isClone },
+        };
 
         var log  = RaftLog.FromSnapshot(snapshot, old.Base).Append(entries.AsSeq()).WithSnapshot(snapshot, old.Base)
             .Append(Seq1(new LogEntry(position, new Payload.Configure(Replace(restore)))));
@@ -58,7 +61,7 @@ internal static class NewCluster
                 Parts        = configuration.Metadata.Parts,
                 Pauses       = configuration.Metadata.Pauses,
                 RestoreIndex = configuration.Metadata.RestoreIndex,
-                IsCopy       = configuration.Metadata.IsCopy,
+                IsClone      = configuration.Metadata.IsClone,
                 RestoreTerm  = position.Term,
             },
         };
@@ -75,7 +78,7 @@ internal static class NewCluster
         if (time <= TermsAhead || time + MaxUsualLag < old.Value) return new(checked(old.Value + TermsAhead + time));
         if (time > old.Value) return new(time);
 
-        // A few minutes ahead, and one more with each second. A term far in the future would leave the date useless for the next loss.
+        // A few minutes ahead, and one more with each second. A term far in the future would make the wall clock useless for the next loss.
         var lag = old.Value - time;
         return new(old.Value + (2 * MaxUsualLag - lag) / TimeSpan.MillisecondsPerSecond);
     }

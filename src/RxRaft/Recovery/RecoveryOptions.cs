@@ -41,7 +41,7 @@ internal sealed record RestoreOptions : ProbeOptions
     public bool SkipsProbe { get; init; }
 
     /// <summary>Whether the new cluster has another name, so that the old one may continue.</summary>
-    public bool IsCopyOf(BackupContents backup) => Cluster is { } name && name != backup.Cluster;
+    public bool IsCloneOf(BackupContents backup) => Cluster is { } name && name != backup.Cluster;
 }
 
 /// <summary>A stopped node that still has its data, as <see cref="DataDirectory.Inspect"/> describes it.</summary>

@@ -22,10 +22,10 @@ internal static class RemoteObservations
         .DistinctUntilChanged(next => next.Bytes)
         .Select(next => next.Value);
 
-    /// <summary>Repeats the request after a pause whenever the node cannot serve it.</summary>
+    /// <summary>Repeats the request after a backoff whenever the node cannot serve it.</summary>
     private static IObservable<Reply> ObserveAt(this RequestSender sender, NodeConnection node, Request request) =>
         Observable.Create<Reply>(observer => node.Send(request, observer.OnNext))
             .TakeWhile(reply => !reply.HasRetry && !reply.HasUnknown)
             .RepeatWhen(ends => ends.SelectMany((_, earlier) =>
-                Observable.Timer(sender.GetPause(Deadline.Never, earlier + 1), sender.Pool.Loop)));
+                Observable.Timer(sender.GetBackoff(Deadline.Never, earlier + 1), sender.Pool.Loop)));
 }

@@ -7,7 +7,7 @@ namespace RxRaft;
 
 /// <summary>Sends single attempts of a client's requests to the best node. Thread-safe.</summary>
 /// <remarks>
-/// §6.2. Attempts and pauses end on the client's loop: see <see cref="IRequestChannel.CallerTaskOptions"/> for where a caller continues.
+/// §6.2. Attempts and backoffs end on the client's loop: see <see cref="IRequestChannel.CallerTaskOptions"/> for where a caller continues.
 /// </remarks>
 internal sealed class RequestSender(RaftClientOptions options, ClientVersion version, ConnectionPool? sharedPool = null)
     : IRequestChannel, IAsyncDisposable
@@ -77,15 +77,15 @@ internal sealed class RequestSender(RaftClientOptions options, ClientVersion ver
         ObjectDisposedException.ThrowIf(Closed.IsCancellationRequested, typeof(RaftClient));
     }
 
-    public TimeSpan GetPause(Deadline deadline, int failures) =>
-        RetryPace.GetPause(failures, pool.Loop.Time - Route.Since, timeLeft: deadline.At - Now, Network.CreateRandomness());
+    public TimeSpan GetBackoff(Deadline deadline, int failures) =>
+        RetryPace.GetBackoff(failures, pool.Loop.Time - Route.Since, timeLeft: deadline.At - Now, Network.CreateRandomness());
 
     /// <summary>Waits a little longer after each failure, but not when there is a better node.</summary>
-    public async Task Pause(Deadline deadline, int failures, CancellationToken cancellationToken)
+    public async Task BackOff(Deadline deadline, int failures, CancellationToken cancellationToken)
     {
         var ended = new TaskCompletionSource();
         using var wake = CancellationTokenSource.CreateLinkedTokenSource(Route.Replaced, Closed, cancellationToken);
-        using var timer = pool.Loop.Schedule(GetPause(deadline, failures), () => ended.TrySetResult());
+        using var timer = pool.Loop.Schedule(GetBackoff(deadline, failures), () => ended.TrySetResult());
         wake.Token.UnsafeRegister(_ => ended.TrySetResult(), state: null);
         await ended.Task.ContinueInline();
     }
@@ -122,7 +122,7 @@ internal sealed class RequestSender(RaftClientOptions options, ClientVersion ver
 
             request = request.Clone();
 
-            // The pause ends on the loop, where a timeout must not reach the caller.
+            // The backoff ends on the loop, where a timeout must not reach the caller.
             await this.ForCaller(this.WaitBeforeRetry(deadline, failures, mayHaveEffect: false, cancellationToken)).ContinueInline();
         }
     }

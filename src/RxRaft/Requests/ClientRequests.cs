@@ -11,7 +11,7 @@ internal sealed class ClientRequests : IRequestChannel
     private readonly LocalNodeView node;
     private readonly IRequestThreads threads;
     private readonly Action<Input> report;
-    private readonly RetryPauses retryPauses;
+    private readonly RetryBackoffs retryBackoffs;
     private readonly CancellationTokenSource closed;
 
     /// <param name="node">The node.</param>
@@ -20,25 +20,25 @@ internal sealed class ClientRequests : IRequestChannel
     /// <param name="internalThreads">Those of <see cref="Internal"/>.</param>
     /// <param name="ids">Generates the ids of requests outside a session.</param>
     /// <param name="timeout">See <see cref="CommonNodeOptions.RequestTimeout"/>.</param>
-    /// <param name="maxPause">The longest pause between two attempts.</param>
+    /// <param name="maxBackoff">The longest backoff between two attempts.</param>
     /// <param name="report">Submits an input that has no answer.</param>
     public ClientRequests(
         LocalNodeView node, RequestQueue queue, IRequestThreads threads, IRequestThreads internalThreads, RequestIdGenerator ids,
-        TimeSpan? timeout, TimeSpan maxPause, Action<Input> report)
+        TimeSpan? timeout, TimeSpan maxBackoff, Action<Input> report)
     {
         (this.node, this.threads, closed) = (node, threads, new());
         (Queue, Ids, this.report) = (queue, ids, report);
         Pending = new PendingRequests(threads, queue.WaitingClients);
         Timeouts = new RequestTimeouts(timeout, Pending, node.DescribeDelay);
-        retryPauses = new RetryPauses(maxPause, () => node.Now, threads.Timers, threads);
-        Internal = new(this, internalThreads, maxPause);
+        retryBackoffs = new RetryBackoffs(maxBackoff, () => node.Now, threads.Timers, threads);
+        Internal = new(this, internalThreads, maxBackoff);
     }
 
-    private ClientRequests(ClientRequests shared, IRequestThreads threads, TimeSpan maxPause)
+    private ClientRequests(ClientRequests shared, IRequestThreads threads, TimeSpan maxBackoff)
     {
         (node, this.threads, closed) = (shared.node, threads, shared.closed);
         (Queue, Ids, Pending, Timeouts, report) = (shared.Queue, shared.Ids, shared.Pending, shared.Timeouts, shared.report);
-        retryPauses = new RetryPauses(maxPause, () => node.Now, threads.Timers, threads);
+        retryBackoffs = new RetryBackoffs(maxBackoff, () => node.Now, threads.Timers, threads);
         Internal = this;
     }
 
@@ -142,24 +142,24 @@ internal sealed class ClientRequests : IRequestChannel
     public void ThrowIfClosed(CancellationToken cancellationToken) => node.ThrowIfStopped(cancellationToken);
 
     /// <summary>Waits for a heartbeat interval. Returns earlier if the node finds a leader, or stops.</summary>
-    public Task Pause(Deadline deadline, int failures, CancellationToken cancellationToken) => node.State is { HasLeft: true } state
+    public Task BackOff(Deadline deadline, int failures, CancellationToken cancellationToken) => node.State is { HasLeft: true } state
         ? throw new RaftRequestException(new RequestOutcome.Rejected(
             RejectionCause.NotAMember, $"{state.Self} is no longer a member of the cluster ({state.Configuration})"))
-        : retryPauses.Wait(cancellationToken);
+        : retryBackoffs.Wait(cancellationToken);
 
-    /// <inheritdoc cref="RetryPauses.OnStep"/>
+    /// <inheritdoc cref="RetryBackoffs.OnStep"/>
     public void OnStep(NodeState state)
     {
-        Internal.retryPauses.OnStep(state);
-        retryPauses.OnStep(state);
+        Internal.retryBackoffs.OnStep(state);
+        retryBackoffs.OnStep(state);
     }
 
-    /// <summary>Ends all pending requests with an unknown outcome, and all pauses, because the node has stopped.</summary>
+    /// <summary>Ends all pending requests with an unknown outcome, and all backoffs, because the node has stopped.</summary>
     public void Close()
     {
         Pending.Close();
-        Internal.retryPauses.Close();
-        retryPauses.Close();
+        Internal.retryBackoffs.Close();
+        retryBackoffs.Close();
         closed.Cancel();
     }
 

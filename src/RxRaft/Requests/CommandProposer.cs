@@ -7,7 +7,7 @@ namespace RxRaft;
 /// <remarks>
 /// §6.3: every attempt of a command has the same number in the client's session, so the cluster applies only one.
 /// <para>
-/// All calls take one path: <see cref="Attempt"/>, the channel, <see cref="Call.OnOutcome"/>, and after a pause the same again.
+/// All calls take one path: <see cref="Attempt"/>, the channel, <see cref="Call.OnOutcome"/>, and after a backoff the same again.
 /// It is not a loop in an async method, because with 1,024 callers the overhead of that method cost a third of the throughput.
 /// </para>
 /// </remarks>
@@ -66,7 +66,7 @@ internal sealed class CommandProposer<TCommand, TResult>(ICommandChannel<TComman
     {
         try
         {
-            // After a quiet period, the first attempt with a key only fetches the cluster's time. A pause would not help.
+            // After a quiet period, the first attempt with a key only fetches the cluster's time. A backoff would not help.
             if (failures == 1 && command.Prepared.Key is not null) requests.ThrowIfPassed(command.Deadline, command.MayBeApplied);
             else await requests.WaitBeforeRetry(command.Deadline, failures, command.MayBeApplied, command.CancellationToken)
                 .ContinueInline();

@@ -7,7 +7,7 @@ namespace RxRaft;
 /// <remarks>Thread-safe. It never retries: <see cref="CommandProposer{TCommand, TResult}"/> does.</remarks>
 internal interface ICommandChannel<in TCommand, TResult>
 {
-    /// <summary>Limits the time of the attempts, and pauses between them.</summary>
+    /// <summary>Limits the time of the attempts, and backs off between them.</summary>
     IRequestChannel Requests { get; }
 
     /// <summary>The number of commands that a stream may have in flight.</summary>

@@ -3,7 +3,7 @@ using System.Threading.Tasks;
 
 namespace RxRaft;
 
-/// <summary>The deadlines, retry pauses and closing of a channel, for all kinds of requests. Thread-safe.</summary>
+/// <summary>The deadlines, retry backoffs and closing of a channel, for all kinds of requests. Thread-safe.</summary>
 internal interface IRequestChannel
 {
     /// <summary>Cancelled when the node has stopped, or the remote client was disposed. Callbacks may run within a step.</summary>
@@ -11,7 +11,7 @@ internal interface IRequestChannel
 
     /// <summary>The options of every task after which code of a caller continues.</summary>
     /// <remarks>
-    /// Attempts and pauses end on a thread of the channel, so that retries need no thread pool. Code of a caller is reached only through a
+    /// Attempts and backoffs end on a thread of the channel, so retries need no thread pool. Code of a caller is reached only through a
     /// task with these options, or through <see cref="RunContinuation"/>. A node's own threads may run such code.
     /// </remarks>
     TaskCreationOptions CallerTaskOptions => TaskCreationOptions.None;
@@ -36,7 +36,7 @@ internal interface IRequestChannel
     /// <param name="failures">The number of attempts of this request that have failed, at least 1.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <exception cref="RaftRequestException">No attempt can succeed any more, because the node was removed from the cluster.</exception>
-    Task Pause(Deadline deadline, int failures, CancellationToken cancellationToken);
+    Task BackOff(Deadline deadline, int failures, CancellationToken cancellationToken);
 }
 
 /// <summary>The retries that are the same for all channels.</summary>
@@ -88,13 +88,13 @@ internal static class RequestChannelExtensions
         }
     }
 
-    /// <inheritdoc cref="IRequestChannel.Pause"/>
+    /// <inheritdoc cref="IRequestChannel.BackOff"/>
     /// <exception cref="RaftRequestException">The deadline has passed, or the node was removed.</exception>
     public static async Task WaitBeforeRetry(
         this IRequestChannel channel, Deadline deadline, int failures, bool mayHaveEffect, CancellationToken cancellationToken)
     {
         channel.ThrowIfPassed(deadline, mayHaveEffect);
-        await channel.Pause(deadline, failures, cancellationToken).ContinueInline();
+        await channel.BackOff(deadline, failures, cancellationToken).ContinueInline();
         channel.ThrowIfPassed(deadline, mayHaveEffect);
     }
 

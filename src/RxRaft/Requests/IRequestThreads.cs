@@ -6,7 +6,7 @@ namespace RxRaft;
 /// <summary>The part of a node's threads that carries requests to the node, and answers back to the clients.</summary>
 internal interface IRequestThreads : IContinuationRunner
 {
-    /// <summary>Runs the timers for request timeouts, the pauses between attempts, and the end of the lease.</summary>
+    /// <summary>Runs the timers for request timeouts, the backoffs between attempts, and the end of the lease.</summary>
     IScheduler Timers { get; }
 
     /// <summary>Flushes the <see cref="RequestQueue"/>, now or soon. Called after one or more new requests.</summary>
@@ -19,6 +19,6 @@ internal interface IRequestThreads : IContinuationRunner
 /// <summary>Decides where a client continues: <see cref="ThreadPolicy"/> on real threads, or <see cref="VirtualThreads"/>.</summary>
 internal interface IContinuationRunner
 {
-    /// <summary>Runs the code of a client that got its answer, or whose pause has ended.</summary>
+    /// <summary>Runs the code of a client that got its answer, or whose backoff has ended.</summary>
     void RunContinuation(IThreadPoolWorkItem continuation);
 }

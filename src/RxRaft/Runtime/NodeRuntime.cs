@@ -87,9 +87,9 @@ internal sealed class NodeRuntime : IDisposable
     /// <summary>Starts the node with its state machines. Without any, it needs no monitor.</summary>
     public void Start(StateMachineWorker stateMachine, StateMachineMonitor? monitor)
     {
-        // Only a state machine and the first term use dates, so a node that needs neither does not compare clocks.
-        var usesDates = monitor is not null || bootTransition.State.Options.MinTerm > 0;
-        if (usesDates && wallClock is not null) bootTransition = WallClocks.OnStart(bootTransition, wallClock.Start);
+        // Only a state machine and the first term use the wall clock, so a node that needs neither does not compare clocks.
+        var usesWallClock = monitor is not null || bootTransition.State.Options.MinTerm > 0;
+        if (usesWallClock && wallClock is not null) bootTransition = WallClocks.OnStart(bootTransition, wallClock.Start);
 
         var stateMachineWork = new SingleSubscriberBuffer<StateMachineWorkItem>();
         var inputs = CollectInputs(stateMachine.Run(stateMachineWork), monitor);

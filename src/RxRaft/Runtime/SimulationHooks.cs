@@ -22,7 +22,7 @@ internal sealed record SimulationHooks
     /// <summary>Whether the node belongs to a simulated cluster.</summary>
     public bool IsSimulated => StartId is not null;
 
-    /// <summary>False for a node that neither dates its commands nor compares clocks.</summary>
+    /// <summary>False for a node that neither timestamps its commands nor compares clocks.</summary>
     public bool HasWallClock { get; init; } = true;
 
     /// <summary>Reads the wall clock, if a simulation sets it. By default it is that of the node's scheduler.</summary>

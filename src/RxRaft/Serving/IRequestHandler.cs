@@ -44,5 +44,5 @@ internal interface IRequestHandler
     Either<RequestOutcome.Rejected, IFeedSender> Subscribe(Subscription request, ClientVersion client, FeedOutput output);
 }
 
-/// <summary>The state machine that a request is for, the client's version of it, and the client's name and rights.</summary>
+/// <summary>The state machine that a request is for, the client's version of it, and the client's name and permissions.</summary>
 internal readonly record struct RequestScope(IRequestHandler Handler, ClientVersion Client, ClientAccess Access);

@@ -16,7 +16,7 @@ internal sealed class ServedStateMachines(
     public void Start()
     {
         foreach (var part in node.Runtime.Options.Parts) part.Accept(this);
-        RequireKnownPartsInRights();
+        RequireKnownPartsInPermissions();
 
         // Any handler can do what concerns the whole node.
         var first = handlers.Values.First();
@@ -27,11 +27,11 @@ internal sealed class ServedStateMachines(
     public Either<RequestOutcome.Rejected, IRequestHandler> Get(string part) =>
         handlers.TryGetValue(part, out var handler) ? Right(handler) : RejectMissing(part);
 
-    private void RequireKnownPartsInRights()
+    private void RequireKnownPartsInPermissions()
     {
-        var served = handlers.Keys.Select(ClientRights.GetName).ToList();
-        foreach (var (client, rights) in clients.Options.Clients)
-            if (rights.Read.Concat(rights.Write).Except(served).FirstOrDefault() is { } unknown)
+        var served = handlers.Keys.Select(ClientPermissions.GetName).ToList();
+        foreach (var (client, permissions) in clients.Options.Clients)
+            if (permissions.Read.Concat(permissions.Write).Except(served).FirstOrDefault() is { } unknown)
                 throw new ArgumentException($"Clients:{client} names the part '{unknown}': {node.Id} serves {string.Join(", ", served)}");
     }
 

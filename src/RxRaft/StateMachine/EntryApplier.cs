@@ -33,8 +33,8 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
     /// <inheritdoc cref="SnapshotPolicy.MaxVerifiedBytes"/>
     public long? MaxVerifiedBytes { get; init; }
 
-    /// <summary>Runs the trials of upgrades. The checks around the other instance are not thread-safe.</summary>
-    public IStateMachine<TState, TCommand, TResult>? TrialMachine { get; init; }
+    /// <summary>Runs the dry runs of upgrades. The checks around the other instance are not thread-safe.</summary>
+    public IStateMachine<TState, TCommand, TResult>? DryRunMachine { get; init; }
 
     public string Part => part;
 
@@ -49,7 +49,7 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
 
     public StateUpgrade CaptureUpgrade()
     {
-        var (machine, state, level) = (TrialMachine ?? stateMachine, State, replicatedState.FeatureLevel);
+        var (machine, state, level) = (DryRunMachine ?? stateMachine, State, replicatedState.FeatureLevel);
         return new(part, MaxFeatureLevel, () =>
         {
             // An upgrade that changes objects in place must not damage the real state.

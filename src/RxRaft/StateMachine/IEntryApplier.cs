@@ -27,7 +27,7 @@ internal interface IEntryApplier
     /// <summary>Returns an immutable copy of all that a snapshot contains.</summary>
     IStateCopy Copy();
 
-    /// <summary>Returns the upgrade of the current state, for a trial.</summary>
+    /// <summary>Returns the upgrade of the current state, for a dry run.</summary>
     StateUpgrade CaptureUpgrade();
 
     /// <summary>Replaces the state with its section of a snapshot. Throws if it cannot be read.</summary>

@@ -22,7 +22,7 @@ internal sealed class Replica(PendingRequests requests, params IEntryApplier[] a
 
     private LogIndex lastIndex;
     private int firstWithTimers;
-    private bool isTrialDue, isTrialUrgent;
+    private bool isDryRunDue, isDryRunUrgent;
 
     /// <summary>Whether an entry or a snapshot could not be applied. Only <see cref="Restore"/> ends that.</summary>
     public bool HasStopped => stopped is not null;
@@ -45,7 +45,7 @@ internal sealed class Replica(PendingRequests requests, params IEntryApplier[] a
             var run = entries.GetRun(i);
             stopped = ActivateFor(run.First) ?? Dispatch(run);
             lastIndex += run.Count;
-            if (run.First.Payload is Payload.CheckState) (statesToCheck, isTrialUrgent) = (Copy(), true);
+            if (run.First.Payload is Payload.CheckState) (statesToCheck, isDryRunUrgent) = (Copy(), true);
         }
 
         Seq<Input> failedCommands = [];
@@ -81,11 +81,11 @@ internal sealed class Replica(PendingRequests requests, params IEntryApplier[] a
         return report.ToSeq().Add(new Input.Applied(LastApplied));
     }
 
-    /// <summary>Queues a trial if a state whose level could rise has changed since the last call.</summary>
-    public void OfferUpgrades(UpgradeTrials trials)
+    /// <summary>Queues a dry run if a state whose level could rise has changed since the last call.</summary>
+    public void OfferUpgrades(UpgradeDryRuns dryRuns)
     {
-        if (isTrialDue && !HasStopped) trials.Enqueue(lastIndex, System.Array.ConvertAll(upgradable, CaptureUpgrade), isTrialUrgent);
-        (isTrialDue, isTrialUrgent) = (false, false);
+        if (isDryRunDue && !HasStopped) dryRuns.Enqueue(lastIndex, System.Array.ConvertAll(upgradable, CaptureUpgrade), isDryRunUrgent);
+        (isDryRunDue, isDryRunUrgent) = (false, false);
     }
 
     /// <summary>Applies nothing any more, because a state is known to be wrong.</summary>
@@ -136,7 +136,7 @@ internal sealed class Replica(PendingRequests requests, params IEntryApplier[] a
 
         var isFromTimer = run.First.Payload is Payload.Command { Request.HasSession: false };
         if (isFromTimer) firstWithTimers = System.Array.IndexOf(active, owner) + 1;
-        foreach (var machine in upgradable) isTrialDue |= machine == owner;
+        foreach (var machine in upgradable) isDryRunDue |= machine == owner;
         foreach (var machine in all)
             if (machine != owner) machine.Skip(run);
         return null;
@@ -144,7 +144,7 @@ internal sealed class Replica(PendingRequests requests, params IEntryApplier[] a
 
     private Input.ApplyStopped? ApplyToAll(EntryRun run)
     {
-        isTrialDue |= upgradable is not [];
+        isDryRunDue |= upgradable is not [];
         foreach (var machine in all)
             if (machine.Apply(run) is { } failure) return failure;
         return null;
@@ -172,10 +172,10 @@ internal sealed class Replica(PendingRequests requests, params IEntryApplier[] a
         byNumber = found;
         active = [.. found.OfType<IEntryApplier>()];
 
-        // After the last upgrade, a trial of nothing ends the alarm of a node that was behind, and has tried old data.
+        // After the last upgrade, a dry run of nothing ends the alarm of a node that was behind, and has tried old data.
         var wasUpgradable = upgradable is not [];
         upgradable = [.. all.Where(machine => machine.MaxFeatureLevel > metadata.GetFeatureLevel(machine.Part))];
-        isTrialDue |= wasUpgradable || upgradable is not [];
+        isDryRunDue |= wasUpgradable || upgradable is not [];
         return null;
     }
 

@@ -14,10 +14,10 @@ namespace RxRaft;
 /// <param name="snapshotScheduler">Writes snapshots and computes digests while commands are being applied.</param>
 /// <param name="settings">Has the limits.</param>
 /// <param name="progress">Tells a monitor what the state machines are doing.</param>
-/// <param name="trials">Gets the states whose level could rise.</param>
+/// <param name="dryRuns">Gets the states whose level could rise.</param>
 internal sealed class StateMachineWorker(
     Replica replica, IStorage storage, PendingRequests requests, IScheduler scheduler, IScheduler snapshotScheduler,
-    ProtocolOptions settings, StateMachineProgress progress, UpgradeTrials trials)
+    ProtocolOptions settings, StateMachineProgress progress, UpgradeDryRuns dryRuns)
 {
     private readonly SnapshotWorker snapshots = new(storage, snapshotScheduler);
     private readonly DigestWorker digests = new(snapshotScheduler);
@@ -36,8 +36,8 @@ internal sealed class StateMachineWorker(
         var progress = new StateMachineProgress();
         var applier = new EntryApplier<TState, TCommand, TResult>(
             stateMachine, requests, states, progress, scheduler, feed: null, new(Limits.Default.IdempotencyLimit, new()));
-        var trials = new UpgradeTrials(snapshotScheduler, scheduler, () => MonotonicTime.Zero, report: _ => { });
-        return new(new(requests, applier), storage, requests, scheduler, snapshotScheduler, ProtocolOptions.Default, progress, trials);
+        var dryRuns = new UpgradeDryRuns(snapshotScheduler, scheduler, () => MonotonicTime.Zero, report: _ => { });
+        return new(new(requests, applier), storage, requests, scheduler, snapshotScheduler, ProtocolOptions.Default, progress, dryRuns);
     }
 
     /// <returns>The results, such as <see cref="Input.Applied"/>; fails when an invariant is broken.</returns>
@@ -50,12 +50,12 @@ internal sealed class StateMachineWorker(
             var results = Process(workItem);
             if (workItem is StateMachineWorkItem.Read read) Interlocked.Add(ref queuedReads, -read.Requests.Count);
             else replica.CheckTimers(isWakeUp: workItem is StateMachineWorkItem.CheckTimers);
-            replica.OfferUpgrades(trials);
+            replica.OfferUpgrades(dryRuns);
             progress.OnCompleted();
             return results;
         })
         .Do(_ => { }, replica.End)
-        .Finally(trials.Dispose)
+        .Finally(dryRuns.Dispose)
         .Finally(() => replica.End(reason: null));
 
     /// <summary>The algorithm counts a read only until it is confirmed, but it waits longest here if the state machine is slow.</summary>

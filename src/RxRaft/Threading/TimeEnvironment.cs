@@ -16,7 +16,7 @@ internal abstract class TimeEnvironment
     /// <summary>The memory from which default limits are derived.</summary>
     public abstract long MemoryBytes { get; }
 
-    /// <summary>The default of <see cref="ProtocolOptions.MinTerm"/>. With null, terms stay small, and do not follow the date.</summary>
+    /// <summary>The default of <see cref="ProtocolOptions.MinTerm"/>. With null, terms stay small, and ignore the wall clock.</summary>
     public abstract ulong? DefaultMinTerm { get; }
 
     /// <summary>False if a state machine may run alone, so that a test can look at its outbox.</summary>

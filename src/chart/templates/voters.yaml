@@ -65,12 +65,12 @@ spec:
             - { name: Raft__Tls__PrivateKeyPath, value: /tls/tls.key }
             - { name: Raft__Tls__CertificateAuthorityPath, value: /tls/ca.crt }
             - { name: Raft__Clients__chart__IsOperator, value: "true" }
-            {{- range $name, $rights := .Values.clients }}
-            - { name: Raft__Clients__{{ $name }}__IsOperator, value: "{{ $rights.operator | default false }}" }
-            {{- range $index, $part := $rights.read }}
+            {{- range $name, $permissions := .Values.clients }}
+            - { name: Raft__Clients__{{ $name }}__IsOperator, value: "{{ $permissions.operator | default false }}" }
+            {{- range $index, $part := $permissions.read }}
             - { name: Raft__Clients__{{ $name }}__Read__{{ $index }}, value: {{ $part | quote }} }
             {{- end }}
-            {{- range $index, $part := $rights.write }}
+            {{- range $index, $part := $permissions.write }}
             - { name: Raft__Clients__{{ $name }}__Write__{{ $index }}, value: {{ $part | quote }} }
             {{- end }}
             {{- end }}

@@ -12,7 +12,7 @@
   href: native.md
 - name: TLS and certificates
   href: tls.md
-- name: Clients, operators and their rights
+- name: Clients, operators and their permissions
   href: access.md
 - name: Rolling restarts and upgrades
   href: upgrading.md

@@ -6,7 +6,7 @@ namespace RxRaft.Tests;
 
 public sealed class AdmissionTests
 {
-    private ReducerRun<Admission, AdmissionInput, AdmissionEffect> run = Start(places: 1);
+    private ReducerRun<Admission, AdmissionInput, AdmissionEffect> run = Start(slots: 1);
 
     [Fact]
     public void Handshake_begins_only_with_the_first_bytes()
@@ -36,14 +36,14 @@ public sealed class AdmissionTests
     [Fact]
     public void One_waiting_connection_closes_one_handshake_after_half_of_the_timeout()
     {
-        run = Start(places: 2);
+        run = Start(slots: 2);
         GivenReady("abc");
 
         Assert.True(run.WaitUntil(1_999) is [(1_000, Evict { Connection: 0 })]);
     }
 
     [Fact]
-    public void Closed_handshake_keeps_its_place_until_it_has_left()
+    public void Closed_handshake_keeps_its_slot_until_it_has_left()
     {
         GivenReady("ab");
         run.WaitUntil(9_000);
@@ -60,7 +60,7 @@ public sealed class AdmissionTests
     public void Oldest_connection_of_the_host_with_the_most_is_closed(string hosts, int closed)
     {
         var last = hosts.Length - 1;
-        run = Start(places: 1, maxWaiting: last);
+        run = Start(slots: 1, maxWaiting: last);
         for (var i = 0; i < last; i++) run.Given(new Accepted(i, $"{hosts[i]}"));
 
         var effects = run.When(new Accepted(last, $"{hosts[last]}"));
@@ -74,7 +74,7 @@ public sealed class AdmissionTests
     [InlineData("xab", "cba", 0)]
     public void Newest_connection_of_the_host_with_the_fewest_handshakes_is_next(string running, string waiting, int next)
     {
-        run = Start(places: running.Length);
+        run = Start(slots: running.Length);
         GivenReady(running + waiting);
 
         Assert.Equal([new ShakeHands(running.Length + next)], run.When(new Left(0)));
@@ -92,7 +92,7 @@ public sealed class AdmissionTests
         // Allocations, because they do not depend on the load of the machine.
         long MeasureBytes(int waiting)
         {
-            run = Start(places: 1, maxWaiting: waiting);
+            run = Start(slots: 1, maxWaiting: waiting);
             for (var id = 0; id < waiting; id++) run.Given(new Accepted(id, $"{id % hosts}"));
             run.Given(new BytesArrived(0));
 
@@ -103,8 +103,8 @@ public sealed class AdmissionTests
         }
     }
 
-    private static ReducerRun<Admission, AdmissionInput, AdmissionEffect> Start(int places, int maxWaiting = 10) =>
-        new(new(places, maxWaiting, Ms(2_000)), new Tick());
+    private static ReducerRun<Admission, AdmissionInput, AdmissionEffect> Start(int slots, int maxWaiting = 10) =>
+        new(new(slots, maxWaiting, Ms(2_000)), new Tick());
 
     /// <summary>Each letter is the host of a connection that has sent bytes.</summary>
     private void GivenReady(string hosts)

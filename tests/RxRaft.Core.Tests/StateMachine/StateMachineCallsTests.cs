@@ -21,10 +21,10 @@ public class StateMachineCallsTests
 
     [Theory]
     [InlineData(false, "restore ")]
-    [InlineData(true, "copy ")]
-    public void Only_the_first_configuration_of_a_restored_cluster_announces_the_restore(bool isCopy, string calls)
+    [InlineData(true, "clone ")]
+    public void Only_the_first_configuration_of_a_restored_cluster_announces_the_restore(bool isClone, string calls)
     {
-        var restored = Configure(ClusterOf(3).Metadata with { RestoreIndex = Index(1), IsCopy = isCopy });
+        var restored = Configure(ClusterOf(3).Metadata with { RestoreIndex = Index(1), IsClone = isClone });
 
         Assert.Equal(calls, Apply(new Recorder(), restored, restored, restored).State);
     }
@@ -129,6 +129,6 @@ public class StateMachineCallsTests
 
         public string UpgradeState(string state, int featureLevel) => $"{state}upgrade{featureLevel} ";
 
-        public string ApplyRestore(string state, bool isCopy, ApplyContext context) => state + (isCopy ? "copy " : "restore ");
+        public string ApplyRestore(string state, bool isClone, ApplyContext context) => state + (isClone ? "clone " : "restore ");
     }
 }

@@ -9,9 +9,9 @@ internal static class Releases
 
     public static PartSupport LocksUpTo(int level) => new("locks", 1, level);
 
-    /// <summary>All members get these state machines, and pass their trials.</summary>
+    /// <summary>All members get these state machines, and pass their dry runs.</summary>
     public static NodeState Deploy(this NodeState state, params PartSupport[] parts) => Seq(S1, S2, S3).Fold(state, (current, member) =>
-        current.WithMember(member, info => info with { Parts = parts, UpgradeTrial = UpgradeTrialResult.Passed }));
+        current.WithMember(member, info => info with { Parts = parts, UpgradeDryRun = UpgradeDryRunResult.Passed }));
 
     public static NodeState WithLimitAtS3(this NodeState state, int? limit) =>
         state.WithMember(S3, info => info with { FeatureLevelLimit = limit });
@@ -19,7 +19,7 @@ internal static class Releases
     public static Transition TryUpgrade(this NodeState state, string? problem = null) =>
         state.Process(new Input.UpgradeTried(state.Log.LastIndex, TimeSpan.Zero, Optional(problem)));
 
-    /// <summary>Gives the leader the time and the final trial that it needs to raise what it may.</summary>
+    /// <summary>Gives the leader the time and the final dry run that it needs to raise what it may.</summary>
     public static NodeState RunUpgrade(this NodeState state) =>
         state.RunHeartbeats(EnoughHeartbeats).TryUpgrade().State.RunHeartbeats(EnoughHeartbeats);
 }

@@ -15,7 +15,7 @@ public sealed class SupervisorTests
     private WorkHealth Health => run.State.Health;
 
     [Fact]
-    public void Pauses_double_up_to_ten_seconds()
+    public void Backoffs_double_up_to_ten_seconds()
     {
         foreach (var restart in new[] { 1_000, 3_000, 7_000, 15_000, 25_000, 35_000 })
         {
@@ -25,7 +25,7 @@ public sealed class SupervisorTests
     }
 
     [Fact]
-    public void Failure_after_a_long_run_begins_with_the_first_pause_again()
+    public void Failure_after_a_long_run_begins_with_the_first_backoff_again()
     {
         FailAt(0, 1_000, 3_000, 7_000, 135_000);
 
@@ -94,7 +94,7 @@ public sealed class SupervisorTests
     }
 
     [Fact]
-    public void End_of_the_lease_ends_a_pause()
+    public void End_of_the_lease_ends_a_backoff()
     {
         run.Given(Failure, new Withdrawn());
 

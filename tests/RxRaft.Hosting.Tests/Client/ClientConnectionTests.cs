@@ -301,7 +301,7 @@ public sealed class ClientConnectionTests : IDisposable
     }
 
     private void Serve(TimeSpan frameTimeout) => ClientConnection.Serve(
-        nodeSide, ClientVersion.Unknown, new(name: null, rights: null, new(default), _ => { }), node,
+        nodeSide, ClientVersion.Unknown, new(name: null, permissions: null, new(default), _ => { }), node,
         new(Name, new(1), new(process.Host, 0)) { FrameTimeout = frameTimeout, Network = process });
 
     private void Connect()

@@ -103,8 +103,8 @@ internal sealed class OutboxCluster : IDisposable
         return this;
     }
 
-    /// <summary>Returns the pauses between the attempts for a text, in whole seconds.</summary>
-    public IEnumerable<int> GetPauses(string text)
+    /// <summary>Returns the backoffs between the attempts for a text, in whole seconds.</summary>
+    public IEnumerable<int> GetBackoffs(string text)
     {
         var times = Deliveries.Where(delivery => delivery.Item.Value == text).Select(delivery => delivery.At).ToList();
         return times.Zip(times.Skip(1), (first, second) => (int)Math.Round((second - first).TotalSeconds));

@@ -74,12 +74,12 @@ public sealed class OutboxTests
     }
 
     [Fact]
-    public void Item_that_fails_has_growing_pauses_and_holds_up_only_its_group()
+    public void Item_that_fails_has_growing_backoffs_and_holds_up_only_its_group()
     {
         using var post = new OutboxCluster(FailIfBad, limits: new() { MaxRetryDelay = TimeSpan.FromSeconds(5) });
         post.Add("x:bad", "x:2", "y:1", "y:2", "y:3", "free").Run(18);
 
-        Assert.Equal([1, 2, 4, 5, 5], post.GetPauses("x:bad"));
+        Assert.Equal([1, 2, 4, 5, 5], post.GetBackoffs("x:bad"));
         Assert.Equal(["y:1", "y:2", "y:3"], post.Texts.Where(text => text[0] == 'y'));
         Assert.Equal(["x:bad", "x:2"], post.Waiting);
         Assert.DoesNotContain("x:2", post.Texts);
@@ -118,7 +118,7 @@ public sealed class OutboxTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Command_that_does_not_remove_its_item_is_repeated_after_pauses_but_the_work_is_not(bool throws)
+    public void Command_that_does_not_remove_its_item_is_repeated_after_backoffs_but_the_work_is_not(bool throws)
     {
         var commandCount = 0;
         using var post = new OutboxCluster(done: _ =>
@@ -141,7 +141,7 @@ public sealed class OutboxTests
             limits: new() { HandlerTimeout = TimeSpan.FromSeconds(3), AlarmAge = TimeSpan.FromSeconds(13.5) });
         post.Add("deaf", "slow").Run(14);
 
-        Assert.Equal([4, 5], post.GetPauses("slow"));
+        Assert.Equal([4, 5], post.GetBackoffs("slow"));
         Assert.Contains("hangs", Assert.Single(post.Leader.Status.Alarms).Message);
     }
 
@@ -195,7 +195,7 @@ public sealed class OutboxTests
     }
 
     [Fact]
-    public void Handlers_that_never_return_keep_only_the_places_of_their_receiver_also_in_the_next_lease()
+    public void Handlers_that_never_return_keep_only_the_slots_of_their_receiver_also_in_the_next_lease()
     {
         using var post = new OutboxCluster(
             delivery => delivery.Sleep(delivery.Item.Receiver == "dead" ? 1000 : 0, obeysToken: false),
@@ -260,7 +260,7 @@ public sealed class OutboxTests
 
     [Fact]
     [Trait(Category.Name, Category.Slow)]
-    public async Task Copy_under_another_name_stays_paused_until_an_operator_starts_it()
+    public async Task Clone_under_another_name_stays_paused_until_an_operator_starts_it()
     {
         var (sent, isReceiverUp) = (new TaskCompletionSource<string>(), false);
         using var original = Create("test");
@@ -271,21 +271,21 @@ public sealed class OutboxTests
         original.Stop(1, 2, 3);
         isReceiverUp = true;
 
-        using var copy = Create("staging");
-        await DataDirectory.RestoreAsync(backup, copy.GetPath(1), new(1), new() { Cluster = new("staging") });
-        await copy.Start(1);
-        await copy.WaitFor(1, state => state.Role is Role.Leader && state.CommitIndex == state.Log.LastIndex);
-        await copy.GetService<RaftOperations>(1).ConfirmRestoreAsync();
-        await copy.WaitFor(1, state => state.HasAlarm(AlarmKind.OutboxPaused));
+        using var clone = Create("staging");
+        await DataDirectory.RestoreAsync(backup, clone.GetPath(1), new(1), new() { Cluster = new("staging") });
+        await clone.Start(1);
+        await clone.WaitFor(1, state => state.Role is Role.Leader && state.CommitIndex == state.Log.LastIndex);
+        await clone.GetService<RaftOperations>(1).ConfirmRestoreAsync();
+        await clone.WaitFor(1, state => state.HasAlarm(AlarmKind.OutboxPaused));
         for (var i = 0; i < 20; i++)
         {
-            await GetNode(copy, 1).ProposeAsync(new([$"{i}"]));
-            Assert.True(GetNode(copy, 1).State.HasAlarm(AlarmKind.OutboxPaused));
+            await GetNode(clone, 1).ProposeAsync(new([$"{i}"]));
+            Assert.True(GetNode(clone, 1).State.HasAlarm(AlarmKind.OutboxPaused));
         }
 
-        await copy.GetService<RaftOperations>(1).TakeSnapshotAsync();
-        backup = await copy.Save(await copy.GetService<RaftOperations>(1).CreateBackupAsync());
-        copy.Stop(1);
+        await clone.GetService<RaftOperations>(1).TakeSnapshotAsync();
+        backup = await clone.Save(await clone.GetService<RaftOperations>(1).CreateBackupAsync());
+        clone.Stop(1);
 
         using var second = Create("staging");
         await DataDirectory.RestoreAsync(backup, second.GetPath(1), new(1), new());

@@ -15,7 +15,7 @@ internal sealed class Notes(int maxLevel = 1) : JsonStateMachine<string, string,
 
     public override string UpgradeState(string state, int featureLevel) => state.ToUpperInvariant();
 
-    public override string ApplyRestore(string state, bool isCopy, ApplyContext context) => state + ", restored";
+    public override string ApplyRestore(string state, bool isClone, ApplyContext context) => state + ", restored";
 
     public override Option<Timer<string>> GetNextTimer(string state) => state.Contains('?') ? At(TimeSpan.FromSeconds(60), "due") : None;
 

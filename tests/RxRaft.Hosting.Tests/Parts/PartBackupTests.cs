@@ -17,8 +17,8 @@ public sealed class PartBackupTests
         await old[2].GetPart(Notes.Part).ProposeAsync(", in the log");
         var path = await old.Save(await old.GetService<RaftOperations>(1).CreateBackupAsync());
 
-        using var restored = new DurableHosts("copy") { AddNode = AddNode };
-        await DataDirectory.RestoreAsync(path, restored.GetPath(3), new(3), new() { Cluster = new("copy") });
+        using var restored = new DurableHosts("clone") { AddNode = AddNode };
+        await DataDirectory.RestoreAsync(path, restored.GetPath(3), new(3), new() { Cluster = new("clone") });
         await restored.Start(1, 2, 3);
 
         Assert.Equal("main", Assert.Single(await restored.ReadEverywhere()));

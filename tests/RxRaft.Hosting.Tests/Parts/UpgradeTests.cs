@@ -45,7 +45,7 @@ public sealed class UpgradeTests : IDisposable
     }
 
     [Fact]
-    public void Migration_to_a_state_that_no_snapshot_could_hold_fails_its_trial()
+    public void Migration_to_a_state_that_no_snapshot_could_hold_fails_its_dry_run()
     {
         using var numbers = new PartCluster(services => services.AddRaft(_ => { }, new Reciprocal(level: 1)));
 

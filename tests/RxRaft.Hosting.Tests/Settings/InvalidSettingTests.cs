@@ -154,7 +154,7 @@ public sealed class InvalidSettingTests : IDisposable
     }
 
     [Fact]
-    public void Trial_of_a_change_leaves_its_values_in_no_other_options()
+    public void Validation_of_a_change_leaves_its_values_in_no_other_options()
     {
         cluster = new(services =>
         {

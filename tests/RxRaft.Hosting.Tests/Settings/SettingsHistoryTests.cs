@@ -146,12 +146,12 @@ public sealed class SettingsHistoryTests
     }
 
     [Fact]
-    public void Copy_for_tests_gets_the_settings_of_the_original_only_by_an_undo()
+    public void Clone_for_tests_gets_the_settings_of_the_original_only_by_an_undo()
     {
         Set("Database", "production");
-        Assert.Same(state, SettingsStateMachine.Instance.ApplyRestore(state, isCopy: false, default));
+        Assert.Same(state, SettingsStateMachine.Instance.ApplyRestore(state, isClone: false, default));
 
-        state = SettingsStateMachine.Instance.ApplyRestore(state, isCopy: true, default);
+        state = SettingsStateMachine.Instance.ApplyRestore(state, isClone: true, default);
         Assert.Empty(state.Values);
 
         Undo(state.Revision);
@@ -159,11 +159,11 @@ public sealed class SettingsHistoryTests
     }
 
     [Fact]
-    public void Invalid_options_of_a_copy_do_not_fall_back_to_the_settings_of_the_original()
+    public void Invalid_options_of_a_clone_do_not_fall_back_to_the_settings_of_the_original()
     {
         var provider = new SettingsProvider(sections: []);
         Set("Database", "production");
-        state = SettingsStateMachine.Instance.ApplyRestore(state, isCopy: true, default);
+        state = SettingsStateMachine.Instance.ApplyRestore(state, isClone: true, default);
         Set("Other", "value");
 
         Assert.Null(provider.BindLastValid(state, ["Database"], Create));

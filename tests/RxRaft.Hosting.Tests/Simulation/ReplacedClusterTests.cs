@@ -31,7 +31,7 @@ public sealed class ReplacedClusterTests : IDisposable
     [Fact]
     public void Client_follows_each_restore_of_one_backup()
     {
-        foreach (var restored in new[] { Restore(seed: 1, isCopy: false), Restore(seed: 2, isCopy: false) })
+        foreach (var restored in new[] { Restore(seed: 1, isClone: false), Restore(seed: 2, isClone: false) })
         {
             ReplaceCluster(restored);
 
@@ -43,15 +43,15 @@ public sealed class ReplacedClusterTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Client_follows_neither_a_new_cluster_nor_a_copy_and_asks_for_its_restart(bool isCopy)
+    public void Client_follows_neither_a_new_cluster_nor_a_clone_and_asks_for_its_restart(bool isClone)
     {
-        ReplaceCluster(isCopy ? Restore(seed: 1, isCopy) : StorageBackup.Blank);
+        ReplaceCluster(isClone ? Restore(seed: 1, isClone) : StorageBackup.Blank);
 
         var failure = Assert.Throws<RaftRequestException>(() => Cluster.Await(test.Propose(client, 1)));
 
         Assert.Contains("restart this process", failure.Message, StringComparison.Ordinal);
         Assert.Equal([HealthStatus.Unhealthy, HealthStatus.Unhealthy], CheckHealth().Entries.Values.Select(entry => entry.Status));
-        Assert.Equal(isCopy ? 5 : 0, Cluster.Await(test.Propose(test.Connect("w2"), 0)));
+        Assert.Equal(isClone ? 5 : 0, Cluster.Await(test.Propose(test.Connect("w2"), 0)));
     }
 
     [Theory]
@@ -66,11 +66,11 @@ public sealed class ReplacedClusterTests : IDisposable
         Assert.Contains("restart this process", subscription.Exception?.Message, StringComparison.Ordinal);
     }
 
-    private StorageBackup Restore(ulong seed, bool isCopy)
+    private StorageBackup Restore(ulong seed, bool isClone)
     {
         var (old, random) = (Cluster.BackUpStorage(new(1)), new SeededRandom(seed));
         var date = DateTimeOffset.UnixEpoch.AddMinutes(seed);
-        var state = NewCluster.Create(old.State.Log, old.State.CurrentTerm, new(1), date, isCopy, random.NextUInt64);
+        var state = NewCluster.Create(old.State.Log, old.State.CurrentTerm, new(1), date, isClone, random.NextUInt64);
         return old with { State = state };
     }
 

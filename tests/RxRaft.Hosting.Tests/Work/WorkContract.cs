@@ -107,7 +107,7 @@ public abstract class WorkContract : IDisposable
     }
 
     [Fact]
-    public void Run_that_fails_is_logged_and_starts_again_after_growing_pauses()
+    public void Run_that_fails_is_logged_and_starts_again_after_growing_backoffs()
     {
         Start(_ => throw new FormatException());
 
@@ -174,7 +174,7 @@ public abstract class WorkContract : IDisposable
     }
 
     [Fact]
-    public void Host_does_not_wait_for_the_end_of_a_pause()
+    public void Host_does_not_wait_for_the_end_of_a_backoff()
     {
         Start(_ => throw new FormatException());
         Advance(16);

@@ -15,7 +15,7 @@ public sealed class JobScheduleTests
     [InlineData("30 2 * * *", "2027-03-27T00:00Z", "27 01:30, 28 01:00, 29 00:30")]     // skipped: due when the clocks jump
     [InlineData("30 2 * * *", "2027-10-30T00:00Z", "30 00:30, 31 00:30, 01 01:30")]     // repeated: due once
     [InlineData("30 * * * *", "2027-10-31T00:00Z", "31 00:30, 31 01:30, 31 02:30")]
-    public void Change_of_summer_time_neither_drops_nor_doubles_a_run(string cron, string start, string expected)
+    public void Change_of_daylight_saving_time_neither_drops_nor_doubles_a_run(string cron, string start, string expected)
     {
         var (schedule, date) = (Create(cron), Parse(start));
 

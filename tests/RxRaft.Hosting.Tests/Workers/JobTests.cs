@@ -148,7 +148,7 @@ public sealed class JobTests : IDisposable
     }
 
     [Fact]
-    public void Job_continues_after_a_wrong_date_was_corrected()
+    public void Job_continues_after_a_wrong_wall_clock_was_corrected()
     {
         AddReplicas("a");
         foreach (var days in new[] { 366, 0 })
@@ -297,7 +297,7 @@ public sealed class JobTests : IDisposable
 
     private void Skip(int hours, int seconds)
     {
-        Cluster.AdvanceDate(TimeSpan.FromHours(hours));
+        Cluster.AdvanceWallClock(TimeSpan.FromHours(hours));
         fleet.Advance(seconds);
     }
 

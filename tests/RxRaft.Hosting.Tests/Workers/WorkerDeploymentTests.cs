@@ -5,7 +5,7 @@ using RxRaft.Testing;
 
 namespace RxRaft.Hosting;
 
-/// <summary>Workers while processes and nodes come, go or fall sick. All options have their defaults.</summary>
+/// <summary>Workers while processes and nodes come, go or become unhealthy. All options have their defaults.</summary>
 public sealed class WorkerDeploymentTests
 {
     [Fact]

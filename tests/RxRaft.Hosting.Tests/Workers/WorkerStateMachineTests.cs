@@ -87,13 +87,13 @@ public sealed class WorkerStateMachineTests
     {
         Start(1);
 
-        Assert.False(Machine.ApplyRestore(table, isCopy: false, default).Leases.CanRenew(CreateJoin(1).Lease, token: 0));
+        Assert.False(Machine.ApplyRestore(table, isClone: false, default).Leases.CanRenew(CreateJoin(1).Lease, token: 0));
     }
 
     [Fact]
     public void Restored_cluster_assigns_nothing_while_members_that_it_does_not_know_may_work()
     {
-        table = Machine.ApplyRestore(table, isCopy: false, default);
+        table = Machine.ApplyRestore(table, isClone: false, default);
         Apply(Machine.Wrap(new LeaseCommand.Expire()));
         Apply(CreateJoin(1) with { Lifetime = TimeSpan.FromMinutes(1) });
         Apply(CreateReport(1));
@@ -110,7 +110,7 @@ public sealed class WorkerStateMachineTests
         Start(1);
 
         Assert.NotEmpty(MemberView.Of(table, GetKey(1)).Assignments);
-        Assert.Empty(MemberView.Of(Machine.ApplyRestore(table, isCopy: false, default), GetKey(1)).Assignments);
+        Assert.Empty(MemberView.Of(Machine.ApplyRestore(table, isClone: false, default), GetKey(1)).Assignments);
     }
 
     [Fact]

@@ -130,7 +130,7 @@ public abstract class WorkerTests : IDisposable
     }
 
     [Fact]
-    public void Task_that_fails_starts_again_with_growing_pauses_and_disturbs_no_other_partition()
+    public void Task_that_fails_starts_again_with_growing_backoffs_and_disturbs_no_other_partition()
     {
         var (group, starts) = (Join(process), new int[4]);
 

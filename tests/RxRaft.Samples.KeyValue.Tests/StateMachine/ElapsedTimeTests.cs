@@ -1,6 +1,6 @@
 namespace RxRaft.Samples.KeyValue;
 
-/// <summary>The dates of the nodes do not decide when keys expire.</summary>
+/// <summary>The wall clocks of the nodes do not decide when keys expire.</summary>
 public sealed class ElapsedTimeTests
 {
     private const long Today = 1_800_000_000_000, Hour = 3_600_000;

@@ -7,7 +7,7 @@ internal static class StoreTestExtensions
     private static readonly StoreStateMachine StateMachine = new();
 
     /// <summary>Applies changes as one batch.</summary>
-    /// <param name="time">The cluster's elapsed time, and the date of the proposing node, in milliseconds.</param>
+    /// <param name="time">The cluster's elapsed time, and the wall clock of the proposing node, in milliseconds.</param>
     public static Store Apply(this Store store, long time, params Change[] changes) =>
         StateMachine.Apply(store, new ChangeBatch(time, toSeq(changes).Strict())).State;
 

@@ -121,31 +121,31 @@ public sealed class RestoredClusterTests : IDisposable
     }
 
     [Fact]
-    public void Each_restore_is_applied_once_by_every_node_and_only_a_new_name_makes_a_copy()
+    public void Each_restore_is_applied_once_by_every_node_and_only_a_new_name_makes_a_clone()
     {
-        foreach (var isCopy in new[] { false, true, false })
+        foreach (var isClone in new[] { false, true, false })
         {
-            Restore(nodes: 3, S1, isCopy);
+            Restore(nodes: 3, S1, isClone);
             cluster.Start().RunFor(Long);
             backup = cluster.BackUpStorage(S2);
         }
 
-        Assert.All(cluster.Nodes, node => Assert.Equal("a restored fired copied restored", GetNode(node).ReadStale().State));
+        Assert.All(cluster.Nodes, node => Assert.Equal("a restored fired cloned restored", GetNode(node).ReadStale().State));
     }
 
     [Fact]
-    public void Copy_without_a_quorum_does_not_show_the_snapshot_of_its_original()
+    public void Clone_without_a_quorum_does_not_show_the_snapshot_of_its_original()
     {
         cluster.Await(cluster[S1].Operators.TryTakeSnapshot());
         backup = cluster.BackUpStorage(S1);
-        Restore(nodes: 3, S1, isCopy: true);
+        Restore(nodes: 3, S1, isClone: true);
         cluster.Start().RunFor(Long);
         foreach (var node in cluster.Nodes) cluster.Crash(node);
 
         cluster.Restart(S1);
         cluster.RunFor(Long);
 
-        Assert.Equal("a timer copied", GetNode(S1).ReadStale().State);
+        Assert.Equal("a timer cloned", GetNode(S1).ReadStale().State);
     }
 
     [Fact]
@@ -167,10 +167,10 @@ public sealed class RestoredClusterTests : IDisposable
 
     [Theory]
     [InlineData(2), InlineData(3)]
-    public void Service_begins_in_a_term_of_the_others_date_if_the_clock_of_the_first_node_is_behind(int runningNodes)
+    public void Service_begins_in_a_term_of_the_others_time_if_the_clock_of_the_first_node_is_behind(int runningNodes)
     {
         Restore(nodes: 3, S1, minTerm: 1);
-        cluster.AdvanceDate(TimeSpan.FromDays(2_030 * 365));
+        cluster.AdvanceWallClock(TimeSpan.FromDays(2_030 * 365));
         cluster.SetWallClockOffset(S1, TimeSpan.FromMinutes(-5));
         var date = (ulong)cluster.GetWallClock(S2).ToUnixTimeMilliseconds();
 
@@ -223,12 +223,12 @@ public sealed class RestoredClusterTests : IDisposable
     private RaftNode<string, string, int> GetNode(NodeId node) => cluster.GetNode<string, string, int>(node);
 
     /// <summary>Replaces the cluster by blank nodes, of which one has the backup. None is started.</summary>
-    private void Restore(int nodes, NodeId node, bool isCopy = false, ulong? minTerm = null)
+    private void Restore(int nodes, NodeId node, bool isClone = false, ulong? minTerm = null)
     {
         cluster.Dispose();
         cluster = Create(nodes, ClusterOrigin.Blank, minTerm, joining: (int)node.Value > nodes ? [node] : []);
         var old = backup.State;
-        var state = NewCluster.Create(old.Log, old.CurrentTerm, node, DateTimeOffset.UnixEpoch, isCopy, () => ++lastRandom);
+        var state = NewCluster.Create(old.Log, old.CurrentTerm, node, DateTimeOffset.UnixEpoch, isClone, () => ++lastRandom);
         cluster.RestoreStorage(node, backup with { State = state });
     }
 
@@ -268,8 +268,8 @@ public sealed class RestoredClusterTests : IDisposable
             return (next, next.Length);
         }
 
-        public override string ApplyRestore(string state, bool isCopy, ApplyContext context) =>
-            $"{state} {(isCopy ? "copied" : "restored")}";
+        public override string ApplyRestore(string state, bool isClone, ApplyContext context) =>
+            $"{state} {(isClone ? "cloned" : "restored")}";
 
         public override Option<Timer<string>> GetNextTimer(string state) => state == "a timer restored" ? At(TimeSpan.Zero, Fire) : None;
     }

@@ -111,7 +111,7 @@ public sealed class OutboxScheduleTests
     [Theory]
     [InlineData(0, 10)]
     [InlineData(-2, 60)]
-    public void Next_leader_counts_the_earlier_wait_and_a_date_that_is_behind_cannot_prevent_its_alarm(int hours, int seconds)
+    public void Next_leader_counts_the_earlier_wait_and_a_wall_clock_that_is_behind_cannot_prevent_its_alarm(int hours, int seconds)
     {
         Add(Refusing);
         Run(50);
@@ -195,7 +195,7 @@ public sealed class OutboxScheduleTests
     }
 
     [Fact]
-    public void Thousand_dead_receivers_with_one_item_each_share_half_of_the_places()
+    public void Thousand_dead_receivers_with_one_item_each_share_half_of_the_slots()
     {
         for (var dead = 0; dead < 1000; dead++, Run(1)) Add(Hanging, $"{dead}");
         Run(120);
@@ -208,7 +208,7 @@ public sealed class OutboxScheduleTests
     }
 
     [Fact]
-    public void Receiver_that_recovers_no_longer_shares_the_places_of_those_that_hang()
+    public void Receiver_that_recovers_no_longer_shares_the_slots_of_those_that_hang()
     {
         for (var dead = 0; dead < 100; dead++) Add(Hanging, $"{dead}", count: 20);
         Run(130);
@@ -272,7 +272,7 @@ public sealed class OutboxScheduleTests
     }
 
     [Fact]
-    public void Removal_of_other_items_does_not_end_a_pause()
+    public void Removal_of_other_items_does_not_end_a_backoff()
     {
         Add(Refusing, count: 20);
         Run(0.5);

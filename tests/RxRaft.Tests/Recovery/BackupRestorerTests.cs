@@ -74,7 +74,7 @@ public sealed class BackupRestorerTests
     }
 
     [Fact]
-    public void Clock_that_is_a_little_behind_keeps_the_terms_near_the_date()
+    public void Clock_that_is_a_little_behind_keeps_the_terms_near_the_wall_clock()
     {
         var old = new Term(1_800_000_000_000);
         var now = DateTimeOffset.FromUnixTimeMilliseconds((long)old.Value).AddHours(-1);

@@ -2,7 +2,7 @@ using System.Reactive.Concurrency;
 
 namespace RxRaft.Tests;
 
-/// <summary>How the monitor judges a work item with the commands #1 to #9.</summary>
+/// <summary>How the monitor assesses a work item with the commands #1 to #9.</summary>
 public sealed class StateMachineMonitorTests
 {
     private readonly HistoricalScheduler clock = new();

@@ -2,7 +2,7 @@ using RxRaft.Verification.Workers;
 
 namespace RxRaft.Tests;
 
-/// <summary>The judge of the command <c>workers</c> must notice each kind of failure.</summary>
+/// <summary>The checker of the command <c>workers</c> must notice each kind of failure.</summary>
 public sealed class FencedStoreTests
 {
     private readonly FencedStore store;

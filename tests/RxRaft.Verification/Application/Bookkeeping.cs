@@ -23,8 +23,8 @@ internal sealed class Bookkeeping(Shop shop)
 
     private bool IsLate => shop.Swarm.Now - completedAt > TimeSpan.FromSeconds(runSeconds + 12);
 
-    /// <summary>The occurrences follow the date of the cluster, also if a majority of the voters agrees on a wrong one.</summary>
-    private bool WasDateWrong =>
+    /// <summary>The occurrences follow the cluster's wall clock, also if a majority of the voters agrees on a wrong one.</summary>
+    private bool WasWallClockWrong =>
         2 * shop.Swarm.Incidents.Where(one => one.Fault == Faults.WrongClock).DistinctBy(one => one.Process).Count() > shop.NodeCount;
 
     public static void AddTo(Shop shop) => new Bookkeeping(shop).AddRules();
@@ -42,18 +42,18 @@ internal sealed class Bookkeeping(Shop shop)
 
         shop.Swarm
             .Eventually("a singleton service runs", () => Store.IsServed(Sweeper) || !Store.CanBeServed(Sweeper), Shop.RecoveryLimit)
-            .Eventually("a job completes", () => !IsLate || !Store.CanBeServed(Closing) || WasDateWrong,
+            .Eventually("a job completes", () => !IsLate || !Store.CanBeServed(Closing) || WasWallClockWrong,
                 Shop.RecoveryLimit + TimeSpan.FromSeconds(runSeconds))
             .HoldsOrIsReported("a service that does not run is reported", () => Store.IsServed(Sweeper) || Store.HangsUnnoticed(Sweeper),
                 Sweeper);
         shop.ExpectAlarm(AlarmKind.JobOverdue, "a job that does not complete", IsAlarmDue, promptSeconds: 75);
     }
 
-    private bool IsAlarmDue() => IsLate && latest?.DataLosses == shop.DataLossCount && !WasDateWrong;
+    private bool IsAlarmDue() => IsLate && latest?.DataLosses == shop.DataLossCount && !WasWallClockWrong;
 
     private async Task CloseAsync(Job job, JobRun run, CancellationToken stop)
     {
-        if (!Store.WasPaused(job.Process) && !WasDateWrong) CheckOrder(run);
+        if (!Store.WasPaused(job.Process) && !WasWallClockWrong) CheckOrder(run);
         await Store.RunAsync(new(job, Closing, run.FencingToken, stop) { IsSupervised = true, Writes = runSeconds });
         if (stop.IsCancellationRequested) return;
 

@@ -12,7 +12,7 @@ internal sealed class MailServers(Shop shop)
 {
     private const string Reliable = "mail-a", Unreliable = "mail-b";
 
-    /// <summary>A call is cancelled after a minute, and the pause before the next one grows to a minute.</summary>
+    /// <summary>A call is cancelled after a minute, and the backoff before the next one grows to a minute.</summary>
     private static readonly TimeSpan RetryLimit = TimeSpan.FromSeconds(130);
 
     private readonly Dictionary<string, long> ordersByKey = [];

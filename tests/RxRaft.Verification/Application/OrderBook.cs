@@ -49,10 +49,10 @@ internal abstract record BookCommand
 internal sealed record BookSummary(long Count, long NextReminder, long OldestMail, string Mistake);
 
 /// <summary>The main state machine of the shop.</summary>
-/// <param name="usesDates">Whether its timers wait for dates instead of durations.</param>
+/// <param name="usesWallClock">Whether its timers wait for the wall clock instead of durations.</param>
 /// <param name="release">Null for the first one.</param>
 /// <param name="fragile">Null in all other processes.</param>
-internal sealed class OrderBook(bool usesDates, Release? release, FragileNode? fragile) : JsonStateMachine<Book, BookCommand, long>
+internal sealed class OrderBook(bool usesWallClock, Release? release, FragileNode? fragile) : JsonStateMachine<Book, BookCommand, long>
 {
     public static readonly RaftQuery<Book, BookSummary> Summary =
         new("summary", book => new(
@@ -97,7 +97,7 @@ internal sealed class OrderBook(bool usesDates, Release? release, FragileNode? f
     private Option<Timer<BookCommand>> GetNextReminder(Book book) => book.Reminders.FirstOrDefault() switch
     {
         null => None,
-        var next when usesDates => At(next.Date, new BookCommand.Remind(next.Order)),
+        var next when usesWallClock => At(next.Date, new BookCommand.Remind(next.Order)),
         var next => At(next.At, new BookCommand.Remind(next.Order)),
     };
 
@@ -127,8 +127,8 @@ internal sealed class OrderBook(bool usesDates, Release? release, FragileNode? f
     private Book Remind(Book book, long order, ApplyContext context) => book.Reminders.Find(reminder => reminder.Order == order) switch
     {
         null => book,
-        var early when usesDates && early.Date > context.WallClock => book,        // a date can go back
-        var early when !usesDates && early.At > context.ElapsedTime => Complain(book, $"the timer of order {order} is early"),
+        var early when usesWallClock && early.Date > context.WallClock => book,        // a wall clock can go back
+        var early when !usesWallClock && early.At > context.ElapsedTime => Complain(book, $"the timer of order {order} is early"),
         var due => book with { Reminders = book.Reminders.Remove(due) },
     };
 }

@@ -10,7 +10,7 @@ namespace RxRaft.Verification.Application;
 /// <summary>The users of the order book: requests with or without keys, reads, timers and mails.</summary>
 internal sealed class Orders
 {
-    /// <summary>The pause before the next attempt grows to a minute, and one that hangs takes another.</summary>
+    /// <summary>The backoff before the next attempt grows to a minute, and one that hangs takes another.</summary>
     private static readonly TimeSpan OutboxRetryLimit = TimeSpan.FromSeconds(140);
 
     private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(10);
@@ -20,7 +20,7 @@ internal sealed class Orders
     private readonly MailServers mails;
     private readonly FragileNode fragile;
     private readonly OrderBook first, next;
-    private readonly bool isPart, usesKeys, usesTimers, usesDates, usesMails;
+    private readonly bool isPart, usesKeys, usesTimers, usesWallClock, usesMails;
     private readonly Backlog reminders = new(), outbox = new();
     private long lastOrder;
     private BookBugs bugs, pastBugs;
@@ -37,9 +37,9 @@ internal sealed class Orders
         isPart = shop.Release is not (Release.FirstStateMachine or Release.MainBesideParts) && shop.Random.NextBool(0.25);
         usesKeys = shop.Random.NextBool(0.4);
         usesTimers = shop.Random.NextBool(0.6);
-        usesDates = shop.Random.NextBool(0.4);
+        usesWallClock = shop.Random.NextBool(0.4);
         usesMails = shop.Random.NextBool(0.6);
-        (first, next) = (new(usesDates, release: null, fragile: null), new(usesDates, shop.Release, fragile: null));
+        (first, next) = (new(usesWallClock, release: null, fragile: null), new(usesWallClock, shop.Release, fragile: null));
 
         shop.Swarm.WithRequests(PlaceAsync, at: IsIn);
         var readers = shop.AddJob(IsIn, job => job.RepeatAsync(3, end => ReadAsync(job, end)));
@@ -61,7 +61,7 @@ internal sealed class Orders
 
     public RaftClusterBuilder AddRaft(SwarmProcess process, IServiceCollection services, Action<RaftOptions> configure)
     {
-        var book = FragileNode.Is(process) ? new(usesDates, process.HasNextRelease ? shop.Release : null, fragile)
+        var book = FragileNode.Is(process) ? new(usesWallClock, process.HasNextRelease ? shop.Release : null, fragile)
             : process.HasNextRelease ? next
             : first;
         var part = new RaftPart<Book, BookCommand, long>("orders", book, OrderBook.Summary);
@@ -86,11 +86,11 @@ internal sealed class Orders
         mails.AddRules(() => IsDeployed && !Has(BookBugs.MarkSentThrows) && !(shop.Swarm.Now - markSentMendedAt < OutboxRetryLimit / 2));
         shop.Swarm.Eventually("the outbox empties", () => !IsLate() || mails.IsFailing || Has(BookBugs.MarkSentThrows), OutboxRetryLimit);
         shop.ExpectAlarm(AlarmKind.OutboxStuck, "an old mail", IsOld, promptSeconds: 10);
-        shop.Swarm.AlwaysInClone("a copy with mails raises OutboxPaused", () => !IsLate() || shop.HasAlarm(AlarmKind.OutboxPaused));
+        shop.Swarm.AlwaysInClone("a clone with mails raises OutboxPaused", () => !IsLate() || shop.HasAlarm(AlarmKind.OutboxPaused));
 
         bool IsLate() => IsDeployed && outbox.Age > MaxDelay;
 
-        bool IsOld() => IsDeployed && outbox.Age > TimeSpan.FromMinutes(1) && !MayHaveWrongDate();
+        bool IsOld() => IsDeployed && outbox.Age > TimeSpan.FromMinutes(1) && !MayHaveWrongWallClock();
     }
 
     private void AddTimerRules()
@@ -120,10 +120,10 @@ internal sealed class Orders
 
     private bool Has(BookBugs bug) => bugs.HasFlag(bug);
 
-    /// <remarks>Dates need a majority of correct clocks. With one that is far ahead, a timer is set for the next day.</remarks>
-    private bool AreTimersOnTime() => reminders.Age < MaxDelay || !IsDeployed || (usesDates && MayHaveWrongDate());
+    /// <remarks>Wall-clock timers need a majority of correct clocks. With one that is far ahead, a timer is set for the next day.</remarks>
+    private bool AreTimersOnTime() => reminders.Age < MaxDelay || !IsDeployed || (usesWallClock && MayHaveWrongWallClock());
 
-    private bool MayHaveWrongDate()
+    private bool MayHaveWrongWallClock()
     {
         var wrongClocks = shop.Swarm.Incidents.Where(one => one.Fault == Faults.WrongClock).DistinctBy(one => one.Process).Count();
         return wrongClocks > 0 && 2 * wrongClocks >= shop.NodeCount;

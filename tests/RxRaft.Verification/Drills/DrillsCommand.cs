@@ -15,7 +15,7 @@ internal static class DrillsCommand
 
     private static readonly (string Name, Func<DrillSite, Drill> Create)[] All =
     [
-        ("staging-copy", site => new StagingCopyDrill(site)),
+        ("staging-clone", site => new StagingCloneDrill(site)),
         ("restore-at-each-node", site => new RestoreDrill(site)),
         ("damaged-snapshot", site => new DamagedSnapshotDrill(site)),
         ("wrong-certificate", site => new WrongCertificateDrill(site)),

@@ -12,7 +12,7 @@ internal static class OrdersCommand
         and the alarms must be raised.
         Then kills leaders, followers and the projection, and once everything. At the end, compares the mails, the
         server-sent events and the rows of the projection with the state of the cluster. Fails if one is lost, an event is missing
-        or repeated, an order expires early or has a wrong date, or a reset has another cause.
+        or repeated, an order expires early or has a wrong time, or a reset has another cause.
         Takes a few minutes. Needs Linux and libfaketime.
         """;
 

@@ -7,7 +7,7 @@ namespace RxRaft.Verification.Workers;
 /// <summary>The latest write of a partition, or under the lock, that the store has accepted.</summary>
 internal sealed record AcceptedWrite(string Process, long Token, TimeSpan Time);
 
-/// <summary>Judges real workers by the writes and the settings that they send. It knows nothing of the cluster. Thread-safe.</summary>
+/// <summary>Checks real workers by the writes and the settings that they send. It knows nothing of the cluster. Thread-safe.</summary>
 internal sealed class FencedStore(Func<TimeSpan> getTime)
 {
     public const string LockName = "lock";

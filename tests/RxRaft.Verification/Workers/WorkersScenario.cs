@@ -44,7 +44,7 @@ internal sealed class WorkersScenario(ServiceNode[] voters, ServiceNode[] client
             }
 
             await FillDiskAsync();
-            await SickenAsync(clients[round % clients.Length]);
+            await MakeUnhealthyAsync(clients[round % clients.Length]);
             await OverloadAsync(clients[0]);
             await OverloadAsync(voters.Except([await FindLeaderAsync(voters)]).First());
             await KillClusterAsync();
@@ -104,16 +104,16 @@ internal sealed class WorkersScenario(ServiceNode[] voters, ServiceNode[] client
         File.Delete(filler);
     }
 
-    private async Task SickenAsync(ServiceNode victim)
+    private async Task MakeUnhealthyAsync(ServiceNode victim)
     {
         BeginStep($"Let the work of the client {victim} throw on all partitions");
         var since = store.Now;
         healthy = [.. Nodes.Where(process => process != victim)];
-        Expect(await victim.SendAsync("/sick?value=true", body: ""), 200, "true");
+        Expect(await victim.SendAsync("/unhealthy?value=true", body: ""), 200, "true");
         await WaitForBalanceAsync();
         PrintEvidence("store", $"{DescribeShares()} after {(store.Now - since).TotalSeconds:0.0} s");
 
-        Expect(await victim.SendAsync("/sick?value=false", body: ""), 200, "false");
+        Expect(await victim.SendAsync("/unhealthy?value=false", body: ""), 200, "false");
         await WaitForRecoveryAsync();
     }
 

@@ -106,7 +106,7 @@ internal sealed record ClientRoute(TimeSpan ProbeInterval) : IReducer<ClientRout
     /// <summary>Of equal nodes, the current one stays.</summary>
     public Option<OpenLink> FindBest(Seq<OpenLink> candidates) => candidates.FindBest(link => (link.Status.Rank, IsBest(link.Id)));
 
-    /// <summary>Links may rest only while the client has reached the leader, and also a follower that would report its loss.</summary>
+    /// <summary>Links may be idle only while the client has reached the leader, and also a follower that would report its loss.</summary>
     /// <remarks>A node that has not reported the current term may be a former leader that has failed.</remarks>
     public LinkUrgency GetUrgency(long link) =>
         Best.Case is not OpenLink(_, var leader) || !IsConfirmedLeader(leader) ? LinkUrgency.Urgent

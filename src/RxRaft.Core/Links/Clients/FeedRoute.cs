@@ -10,7 +10,7 @@ internal abstract record FeedPhase
     private FeedPhase() { }
 
     /// <summary>It chooses a node when this time has come, and the subscriber has read all messages.</summary>
-    public sealed record Pausing(MonotonicTime Until) : FeedPhase;
+    public sealed record BackingOff(MonotonicTime Until) : FeedPhase;
 
     /// <summary>A node sends the messages.</summary>
     /// <param name="Source">That node.</param>
@@ -40,12 +40,12 @@ internal sealed record FeedRoute(ClientRoute Route, TimeSpan MaxSilence, Randomn
 
     public MonotonicTime Deadline => Phase switch
     {
-        Pausing pause => Unread > 0 ? MonotonicTime.Never : pause.Until,
+        BackingOff backoff => Unread > 0 ? MonotonicTime.Never : backoff.Until,
         Receiving receiving => receiving.NextCheck,
         _ => throw Unreachable.Case(Phase),
     };
 
-    private FeedPhase Phase { get; init; } = new Pausing(MonotonicTime.Zero);
+    private FeedPhase Phase { get; init; } = new BackingOff(MonotonicTime.Zero);
 
     private Search Round { get; init; } = new();
 
@@ -56,7 +56,7 @@ internal sealed record FeedRoute(ClientRoute Route, TimeSpan MaxSilence, Randomn
     private bool WasServed { get; init; }
 
     public Next Step(FeedInput input, MonotonicTime now) =>
-        Apply(input, now).Then(feed => feed.Phase is Pausing && now >= feed.Deadline ? feed.Choose(now) : feed);
+        Apply(input, now).Then(feed => feed.Phase is BackingOff && now >= feed.Deadline ? feed.Choose(now) : feed);
 
     private Next Apply(FeedInput input, MonotonicTime now) => (Phase, input) switch
     {
@@ -68,7 +68,7 @@ internal sealed record FeedRoute(ClientRoute Route, TimeSpan MaxSilence, Randomn
         (Receiving at, FragmentArrived) => this with { Phase = at with { IsWithinMessage = true } },
         (Receiving at, MessageArrived) => OnMessage(at, now),
         (Receiving at, MessageRead) => (this with { Unread = Unread - 1 }).ReturnCredit(at with { LastActiveAt = now }),
-        (Pausing, MessageRead) => this with { Unread = Unread - 1 },
+        (BackingOff, MessageRead) => this with { Unread = Unread - 1 },
         (Receiving at, Tick tick) => CheckSilence(at, tick.LastPartialFrameAt, now),
 
         (Receiving at, ResetRequired(var cause)) =>
@@ -111,14 +111,14 @@ internal sealed record FeedRoute(ClientRoute Route, TimeSpan MaxSilence, Randomn
             return (this with { Round = Round with { Tried = Round.Tried.Add(untried.Status.Node) } }).Subscribe(untried, None, now);
 
         if ((Route.Refusal || FindLackOfRoom(open)).Case is RequestOutcome.Rejected rejection) return Fail(rejection);
-        if (Route.IsConnecting && !Round.Resets.IsEmpty) return Pause(now);
+        if (Route.IsConnecting && !Round.Resets.IsEmpty) return BackOff(now);
 
         // Without a leader, nodes are missing or behind, and one of them may still have the commands.
         var nextRound = this with { Round = new() };
         return Route.Best.Exists(best => best.Status.Leader != 0) && Round.Resets.HeadOrNone().Case is ResetOffer offer
             && open.Find(link => link.Id == offer.Link).Case is OpenLink source
             ? nextRound.Subscribe(source, offer.Cause, now)
-            : nextRound.Pause(now);
+            : nextRound.BackOff(now);
     }
 
     /// <remarks>A subscription that has only lost its node waits for room, as it waits for a connection.</remarks>
@@ -130,15 +130,15 @@ internal sealed record FeedRoute(ClientRoute Route, TimeSpan MaxSilence, Randomn
     private Next Subscribe(OpenLink source, Option<int> resetCause, MonotonicTime now) =>
         new(this with { Phase = new Receiving(source, now, now + MaxSilence) }, new FeedEffect.Subscribe(source.Id, resetCause, Credit));
 
-    private Next Leave(MonotonicTime now) => new(this with { Phase = new Pausing(now) }, new FeedEffect.Unsubscribe());
+    private Next Leave(MonotonicTime now) => new(this with { Phase = new BackingOff(now) }, new FeedEffect.Unsubscribe());
 
     private Next Fail(RequestOutcome.Rejected rejection) =>
-        new(this with { Phase = new Pausing(MonotonicTime.Never) }, new FeedEffect.Fail(rejection));
+        new(this with { Phase = new BackingOff(MonotonicTime.Never) }, new FeedEffect.Fail(rejection));
 
-    private FeedRoute Pause(MonotonicTime now)
+    private FeedRoute BackOff(MonotonicTime now)
     {
         var (delay, random) = RetryPace.Backoff.Draw(Failures + 1, Random);
-        return this with { Phase = new Pausing(now + delay), Failures = Failures + 1, Random = random };
+        return this with { Phase = new BackingOff(now + delay), Failures = Failures + 1, Random = random };
     }
 
     /// <summary>The nodes that were asked in this round, and their refusals, in that order.</summary>

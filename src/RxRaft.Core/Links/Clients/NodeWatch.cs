@@ -44,7 +44,7 @@ internal sealed record NodeWatch(Liveness Liveness, TimeSpan KeepAliveInterval, 
         new(Liveness.Start(silenceTimeout / PingsPerTimeout, now), keepAliveInterval, now + keepAliveInterval);
 
     public Next Step(WatchInput input, MonotonicTime now) =>
-        now >= Liveness.NextSample ? Sample(input.Traffic, now).Judge(input.Urgency, now) : KeepAlive(now);
+        now >= Liveness.NextSample ? Sample(input.Traffic, now).Assess(input.Urgency, now) : KeepAlive(now);
 
     private NodeWatch Sample(Traffic traffic, MonotonicTime now)
     {
@@ -52,7 +52,7 @@ internal sealed record NodeWatch(Liveness Liveness, TimeSpan KeepAliveInterval, 
         return this with { Liveness = sampled, UnansweredPings = sampled.Silence > TimeSpan.Zero ? UnansweredPings : 0 };
     }
 
-    private Next Judge(LinkUrgency urgency, MonotonicTime now) =>
+    private Next Assess(LinkUrgency urgency, MonotonicTime now) =>
         UnansweredPings >= PingsPerTimeout ? new Next(this, WatchEffect.TimeOut)
         : NeedsAnswer(urgency) ? (this with { UnansweredPings = UnansweredPings + 1 }).Ping(now)
         : KeepAlive(now);

@@ -5,7 +5,7 @@ namespace RxRaft.Links;
 /// A node that is neither a member nor configured is a temporary peer: it may want to join, or be a leader that this node has not
 /// heard of. So is a removed member. It gets answers while it keeps its own connection open.
 /// </remarks>
-/// <param name="Grace">For how long a new temporary peer keeps its place, and one without a connection is kept.</param>
+/// <param name="Grace">For how long a new temporary peer keeps its slot, and one without a connection is kept.</param>
 internal sealed record PeerRoster(TimeSpan Grace)
 {
     /// <summary>Each costs a thread and a send queue.</summary>
@@ -18,7 +18,7 @@ internal sealed record PeerRoster(TimeSpan Grace)
 
     public PeerRoster Remove(NodeId node) => this with { Entries = Entries.Keep(entry => entry.Node != node) };
 
-    /// <summary>Whether a new peer gets a place, if necessary that of <see cref="FindToEvict"/>.</summary>
+    /// <summary>Whether a new peer gets a slot, if necessary that of <see cref="FindToEvict"/>.</summary>
     public bool HasRoomFor(NodeId node, Func<NodeId, bool> isPermanent, MonotonicTime now) =>
         FindOldestIfFull(node, isPermanent).ForAll(oldest => now - oldest.AddedAt >= Grace);
 

@@ -51,7 +51,7 @@ internal static class Election
     public static Term GetElectionTerm(NodeState state)
     {
         var next = state.CurrentTerm.Next;
-        if (!SkipsToDate(state)) return next;
+        if (!SkipsToWallClock(state)) return next;
 
         var uptime = (ulong)state.Now.SinceStart.TotalMilliseconds;
         var now = Math.Max(state.Options.MinTerm.GetValueOrDefault() + uptime, WallClocks.GetUnixTime(state));
@@ -64,8 +64,8 @@ internal static class Election
         return new(Math.Max(next.Value, Math.Max(atStart, rounded)));
     }
 
-    /// <summary>Whether the term of the node's next election comes from the date.</summary>
-    public static bool SkipsToDate(NodeState state) => state.Options.MinTerm > 0 && state.LastLeaderTerm == Term.Zero;
+    /// <summary>Whether the term of the node's next election comes from the wall clock.</summary>
+    public static bool SkipsToWallClock(NodeState state) => state.Options.MinTerm > 0 && state.LastLeaderTerm == Term.Zero;
 
     /// <summary>Counts the candidate's own vote as soon as it is durable.</summary>
     /// <remarks>

@@ -83,18 +83,19 @@ internal static class PreVotePhase
     public static Transition StartElectionIfWon(NodeState state) =>
         state.Role is PreCandidate preCandidate && state.Configuration.CountVotes(preCandidate.Votes) is VoteResult.Won
         && !EarlyElection.AwaitsOtherVoters(state, preCandidate)
-            ? StartElectionIfDateIsKnown(state, preCandidate)
+            ? StartElectionIfWallClockIsKnown(state, preCandidate)
             : state.ToTransition();
 
     /// <summary>Continues a first election that has waited for the clocks of the other voters.</summary>
-    public static Transition OnClockRead(NodeState state) => Election.SkipsToDate(state) ? StartElectionIfWon(state) : state.ToTransition();
+    public static Transition OnClockRead(NodeState state) =>
+        Election.SkipsToWallClock(state) ? StartElectionIfWon(state) : state.ToTransition();
 
-    private static Transition StartElectionIfDateIsKnown(NodeState state, PreCandidate preCandidate)
+    private static Transition StartElectionIfWallClockIsKnown(NodeState state, PreCandidate preCandidate)
     {
-        if (!Election.SkipsToDate(state)) return Election.StartElection(state, preCandidate);
+        if (!Election.SkipsToWallClock(state)) return Election.StartElection(state, preCandidate);
 
         var asking = state with { Clock = WallClocks.OnFirstPreVoteWon(state) };
-        return WallClocks.AwaitsDate(asking) ? asking.ToTransition() : Election.StartElection(asking, preCandidate);
+        return WallClocks.AwaitsWallClock(asking) ? asking.ToTransition() : Election.StartElection(asking, preCandidate);
     }
 
     private static Reason GetCampaignReason(NodeState state) => state.Role switch

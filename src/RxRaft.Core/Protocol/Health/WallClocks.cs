@@ -2,7 +2,7 @@ namespace RxRaft.Protocol;
 
 /// <summary>Finds the cluster's wall clock: one with which the clocks of a majority of the voters agree.</summary>
 /// <remarks>
-/// Raft itself never uses a wall clock. Every member reads the clocks of all voters, so that a new leader knows the date before its first
+/// Raft itself never uses a wall clock. Every member reads the clocks of all voters, so that a new leader knows the time before its first
 /// command, although one of the right clocks may have failed with the old leader. A reading is kept relative to the node's monotonic clock
 /// (Cristian, 1989), so a jump of its own wall clock is outvoted without asking again.
 /// </remarks>
@@ -33,19 +33,19 @@ internal static class WallClocks
         return isDue ? Compare(state) : state.ToTransition();
     }
 
-    /// <summary>Judges the readings that the node has, and asks for new ones.</summary>
+    /// <summary>Assesses the readings that the node has, and asks for new ones.</summary>
     private static Transition Compare(NodeState state)
     {
-        var judged = SelectClusterClock(state);
-        var disagreement = DescribeDisagreement(judged);
-        var interval = LacksReadings(judged) || state.IsQuorumAlone ? state.Options.HeartbeatInterval
+        var assessed = SelectClusterClock(state);
+        var disagreement = DescribeDisagreement(assessed);
+        var interval = LacksReadings(assessed) || state.IsQuorumAlone ? state.Options.HeartbeatInterval
             : disagreement.IsSome ? DisagreementInterval
             : ComparisonInterval;
 
         // After the start, the comparison that finds the first readings would otherwise ask for them again.
         var minAge = Durations.Max(interval, DisagreementInterval) / 2;
-        var outdated = state.GetOtherVoters().Filter(voter => !judged.Clock.Peers.Find(voter).Exists(IsRecent)).Strict();
-        return judged.SetAlarm(AlarmKind.WallClockDisagrees, disagreement).Then(RequestReadings, outdated, interval);
+        var outdated = state.GetOtherVoters().Filter(voter => !assessed.Clock.Peers.Find(voter).Exists(IsRecent)).Strict();
+        return assessed.SetAlarm(AlarmKind.WallClockDisagrees, disagreement).Then(RequestReadings, outdated, interval);
 
         bool IsRecent(PeerClock reading) => state.Now - reading.ReadAt < minAge;
     }
@@ -58,15 +58,15 @@ internal static class WallClocks
         return isJump ? RequestReadings(changed, state.GetOtherVoters(), DisagreementInterval) : changed.ToTransition();
     }
 
-    /// <summary>Asks again along with the votes, if the candidate does not know the date yet.</summary>
+    /// <summary>Asks again along with the votes, if the candidate does not know the time yet.</summary>
     public static ClockState OnCampaign(NodeState state) =>
         LacksReadings(state) ? state.Clock with { NextComparison = state.Now } : state.Clock;
 
-    /// <summary>Begins the wait of a leader that does not know the date yet. It is bounded: clocks must not stop a cluster.</summary>
+    /// <summary>Begins the wait of a leader that does not know the time yet. It is bounded: clocks must not stop a cluster.</summary>
     public static ClockState OnElected(NodeState state) =>
         LacksReadings(state) ? state.Clock with { WaitEnd = state.Now + state.Options.MaxElectionTimeout } : state.Clock;
 
-    /// <summary>Begins the wait of a node that needs the date for its term. It waits only once, at most until its next pre-vote.</summary>
+    /// <summary>Begins the wait of a node that needs the wall clock for its term. It waits once, at most until its next pre-vote.</summary>
     public static ClockState OnFirstPreVoteWon(NodeState state) => LacksReadings(state) && state.Clock.WaitEnd == MonotonicTime.Zero
         ? state.Clock with { NextComparison = state.Now, WaitEnd = state.ElectionDeadline }
         : state.Clock;
@@ -80,15 +80,15 @@ internal static class WallClocks
         if (state.Clock.IsAgreed) return GetUnixTime(state);
 
         var start = state.Clock.Peers.Fold(GetOwnClock(state).Earliest, (latest, peer) => Durations.Max(latest, peer.Earliest));
-        return (ulong)Math.Max(0, ReplicatedClock.ToDate(start, state.Now) - UnixEpoch);
+        return (ulong)Math.Max(0, ReplicatedClock.ToWallClock(start, state.Now) - UnixEpoch);
     }
 
     /// <summary>Whether the node knows the clocks of a quorum, which need not agree.</summary>
     public static bool HasReadQuorum(NodeState state) =>
         state.Configuration.GetQuorumValue(voter => voter == state.Self || state.Clock.Peers.ContainsKey(voter));
 
-    /// <summary>Whether the first election or the first commands wait, because a reading that is under way may decide the date.</summary>
-    public static bool AwaitsDate(NodeState state) => state.Now < state.Clock.WaitEnd && LacksReadings(state);
+    /// <summary>Whether the first election or the first commands wait, because a reading that is under way may decide the time.</summary>
+    public static bool AwaitsWallClock(NodeState state) => state.Now < state.Clock.WaitEnd && LacksReadings(state);
 
     /// <summary>Whether the cluster's clock is more than a guess. A single voter has no other clock to compare its own with.</summary>
     public static bool IsConfirmed(NodeState state) => state.Clock.IsAgreed || state.IsQuorumAlone;
@@ -99,7 +99,8 @@ internal static class WallClocks
         if (!IsOfSameCluster(state, request) || state.Clock.WallClockStart.Case is not TimeSpan start) return state.ToTransition();
 
         // An outvoted clock is still reported: if most clocks are set at once, they must find their new majority.
-        return state.Send(from, new RaftMessage.ReadClockReply(state.CurrentTerm, request.SentAt, ReplicatedClock.ToDate(start, state.Now))
+        var wallClock = ReplicatedClock.ToWallClock(start, state.Now);
+        return state.Send(from, new RaftMessage.ReadClockReply(state.CurrentTerm, request.SentAt, wallClock)
         {
             IsOutvoted = GetAgreedClock(state).Exists(agreed => !Agree(GetOwnClock(state), agreed)),
         });
@@ -192,8 +193,8 @@ internal static class WallClocks
 
         var directions = others.Map(other => $"{GetDirection(other.Item2)} that of {other.Item1}");
         var consequence = state.Clock.IsAgreed
-            ? "the date continues from the last agreement"
-            : "commands get the earliest date that was not outvoted, and timers at a date wait";
+            ? "the wall clock continues from the last agreement"
+            : "commands get the earliest time that was not outvoted, and wall-clock timers wait";
         return $"The wall clock of {state.Self} is {string.Join(" and ", directions)}. No majority agrees, so {consequence}: "
             + "correct the wrong clock";
 

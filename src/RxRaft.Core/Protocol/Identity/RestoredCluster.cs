@@ -12,7 +12,7 @@ internal static class RestoredCluster
     public static Transition ConfirmIfJoined(NodeState state) =>
         MayServe(state) && FindLaterTerm(state).IsNone ? EndPause(state, ClusterPauses.Service) : state.ToTransition();
 
-    /// <summary>Makes the leader step down into a later term before the service begins, if its term is behind the date.</summary>
+    /// <summary>Makes the leader step down into a later term before the service begins, if its term is behind the wall clock.</summary>
     /// <remarks>The first voter had only its own clock. If that is behind, its fencing tokens may be below the old ones.</remarks>
     public static Transition CorrectTerm(NodeState state) =>
         MayServe(state) && FindLaterTerm(state).Case is Term later ? Terms.AdoptTerm(state, state.Self, later) : state.ToTransition();
@@ -46,18 +46,18 @@ internal static class RestoredCluster
 
     private static bool MayServe(NodeState state) =>
         state.IsServicePaused && state.Role is Role.Leader leader && Membership.IsIdle(state, leader) && HasMajorityJoined(state)
-        && (!TakesTermFromDate(state) || WallClocks.HasReadQuorum(state));
+        && (!TakesTermFromWallClock(state) || WallClocks.HasReadQuorum(state));
 
-    private static bool TakesTermFromDate(NodeState state) => state.Options.MinTerm > 0 && state.Clock.WallClockStart.IsSome;
+    private static bool TakesTermFromWallClock(NodeState state) => state.Options.MinTerm > 0 && state.Clock.WallClockStart.IsSome;
 
     /// <remarks>A term is behind by the age of its leadership and by one election anyway.</remarks>
     private static Option<Term> FindLaterTerm(NodeState state)
     {
-        if (!TakesTermFromDate(state)) return None;
+        if (!TakesTermFromWallClock(state)) return None;
 
         var usualLag = state.Now - state.Preference.LeaderSince + 4 * SlowStorage.GetWriteRoundTimeout(state);
-        var date = WallClocks.GetLatestUnixTime(state);
-        return date > state.CurrentTerm.Value + (ulong)usualLag.TotalMilliseconds ? new Term(date) : None;
+        var unixTime = WallClocks.GetLatestUnixTime(state);
+        return unixTime > state.CurrentTerm.Value + (ulong)usualLag.TotalMilliseconds ? new Term(unixTime) : None;
     }
 
     private static bool HasMajorityJoined(NodeState state) =>

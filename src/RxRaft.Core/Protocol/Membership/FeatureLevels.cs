@@ -45,8 +45,8 @@ internal static class FeatureLevels
         if (requested == metadata || state.IsServicePaused) return metadata;
 
         var oldest = FindOldestMembers(state);
-        var isRefused = FindLimitingMembers(state).Exists(oldest.Contains) || FindFailedTrials(state).Exists(oldest.Contains);
-        var isTried = FindMembers(state, node => node.UpgradeTrial == UpgradeTrialResult.Passed).Exists(oldest.Contains);
+        var isRefused = FindLimitingMembers(state).Exists(oldest.Contains) || FindFailedDryRuns(state).Exists(oldest.Contains);
+        var isTried = FindMembers(state, node => node.UpgradeDryRun == UpgradeDryRunResult.Passed).Exists(oldest.Contains);
         return isTried && !isRefused ? requested : metadata;
 
         bool IsRequested(string part) => !FindMembers(state, node => node.FindPart(part) is { IsRequested: true }).IsEmpty;
@@ -74,8 +74,8 @@ internal static class FeatureLevels
         static int CountLevels(NodeInfo node) => node.Parts.Fold(0, (count, part) => count + part.MaxFeatureLevel);
     }
 
-    public static NodeIds FindFailedTrials(NodeState state) =>
-        FindMembers(state, node => node.UpgradeTrial == UpgradeTrialResult.Failed);
+    public static NodeIds FindFailedDryRuns(NodeState state) =>
+        FindMembers(state, node => node.UpgradeDryRun == UpgradeDryRunResult.Failed);
 
     /// <summary>Whether a node is known to lack an active state machine, or the rules of an active level.</summary>
     public static bool IsTooOld(NodeState state, NodeId node) => state.FindInfo(node).Exists(info =>

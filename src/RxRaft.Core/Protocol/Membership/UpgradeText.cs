@@ -14,7 +14,7 @@ internal static class UpgradeText
     {
         var lacking = FeatureLevels.FindMembers(state, node => node.FindPart(part) is null);
         var oldest = FeatureLevels.FindOldestMembers(state);
-        var failed = FeatureLevels.FindFailedTrials(state).Filter(oldest.Contains);
+        var failed = FeatureLevels.FindFailedDryRuns(state).Filter(oldest.Contains);
         var obstacle = lacking.IsEmpty
             ? FindObstacle(failed, FeatureLevels.FindLimitingMembers(state).Filter(oldest.Contains))
             : $"not active, because it is missing at {TextFormat.Nodes(lacking)}: add it to every node";
@@ -35,7 +35,7 @@ internal static class UpgradeText
 
         var limiting = FeatureLevels.FindLimitingMembers(state)
             .Union(FeatureLevels.FindMembers(state, node => node.FeatureLevelLimit < level));
-        var problem = FindObstacle(FeatureLevels.FindFailedTrials(state), limiting).IfNone($"not active yet: it will be {Condition}");
+        var problem = FindObstacle(FeatureLevels.FindFailedDryRuns(state), limiting).IfNone($"not active yet: it will be {Condition}");
         return TextFormat.Invariant($"feature level {level} is {problem}");
     }
 
@@ -48,7 +48,7 @@ internal static class UpgradeText
                 + $"which is {DescribeLevels(state.Configuration.Metadata.ActiveParts)}";
 
         var limiting = FeatureLevels.FindLimitingMembers(state);
-        if (!FeatureLevels.FindFailedTrials(state).IsEmpty)
+        if (!FeatureLevels.FindFailedDryRuns(state).IsEmpty)
             return $"Upgrade failed: {DescribeUnfinished(state)}. After a correction, "
                 + (limiting.IsEmpty ? "the levels rise by themselves" : "the upgrade stays held");
         if (DescribeOldPrograms(state).Case is string problem) return $"Upgrade in progress: {problem}";
@@ -78,7 +78,7 @@ internal static class UpgradeText
     /// <summary>Says why the levels have not risen although all members support them.</summary>
     public static string DescribeUnfinished(NodeState state)
     {
-        var failed = FeatureLevels.FindFailedTrials(state);
+        var failed = FeatureLevels.FindFailedDryRuns(state);
         return failed.IsEmpty
             ? $"not all members are ready for the upgrade: repeat the request {Condition}"
             : $"UpgradeState fails at {TextFormat.Nodes(failed)}, as the log there shows: correct the data or the program, or roll back";

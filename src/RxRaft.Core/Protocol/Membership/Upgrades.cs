@@ -2,7 +2,7 @@ using static RxRaft.Protocol.Role;
 
 namespace RxRaft.Protocol;
 
-/// <summary>Activates new state machines when they are first used, and raises levels after a trial on the real data.</summary>
+/// <summary>Activates new state machines when they are first used, and raises levels after a dry run on the real data.</summary>
 /// <remarks>
 /// A level is never lowered, and an <c>UpgradeState</c> that throws at a committed entry would stop all nodes. So first each member tries
 /// it in the background, which tests its program. Then the leader makes commands wait and tries it once more, which tests the final states.
@@ -14,7 +14,7 @@ internal static class Upgrades
     public static Transition OnHeartbeat(NodeState state)
     {
         if (state.Role is not Leader leader) return state.ToTransition();
-        if (leader.Requests.FinalTrial is { } trial) return (state.Now < trial.Deadline ? state : AbandonTrial(state)).ToTransition();
+        if (leader.Requests.FinalDryRun is { } dryRun) return (state.Now < dryRun.Deadline ? state : AbandonDryRun(state)).ToTransition();
 
         var hasWork = leader.Requests.Upgrade is not null || FeatureLevels.SupportsMore(state);
         return hasWork && Membership.IsIdle(state, leader) ? Advance(state, leader) : state.ToTransition();
@@ -30,17 +30,17 @@ internal static class Upgrades
         return state.WithInfo(info with { Parts = parts.ToValueList() }).ToTransition();
     }
 
-    /// <summary>Records the result of a trial. If it is the leader's final one and has succeeded, the levels rise.</summary>
-    public static Transition OnUpgradeTried(NodeState state, Input.UpgradeTried trial)
+    /// <summary>Records the result of a dry run. If it is the leader's final one and has succeeded, the levels rise.</summary>
+    public static Transition OnUpgradeTried(NodeState state, Input.UpgradeTried dryRun)
     {
-        var timed = state with { UpgradeTrialDuration = trial.Duration };
-        var recorded = trial.Problem.Case is string problem
-            ? WithResult(timed, UpgradeTrialResult.Failed).RaiseAlarm(AlarmKind.UpgradeFailed, UpgradeText.DescribeFailure(problem))
-            : WithResult(timed, UpgradeTrialResult.Passed).ClearAlarm(AlarmKind.UpgradeFailed);
-        return recorded.Then(EndFinalTrial, trial.Index);
+        var timed = state with { UpgradeDryRunDuration = dryRun.Duration };
+        var recorded = dryRun.Problem.Case is string problem
+            ? WithResult(timed, UpgradeDryRunResult.Failed).RaiseAlarm(AlarmKind.UpgradeFailed, UpgradeText.DescribeFailure(problem))
+            : WithResult(timed, UpgradeDryRunResult.Passed).ClearAlarm(AlarmKind.UpgradeFailed);
+        return recorded.Then(EndFinalDryRun, dryRun.Index);
     }
 
-    /// <summary>Begins an operator's request. All members repeat their trial, because the data may just have been corrected.</summary>
+    /// <summary>Begins an operator's request. All members repeat their dry run, because the data may just have been corrected.</summary>
     public static Transition OnFinishUpgrade(NodeState state, RequestId request)
     {
         if (state.Role is not Leader leader) return state.Answer(request, new RequestOutcome.NotLeader(state.LeaderId));
@@ -48,7 +48,7 @@ internal static class Upgrades
         if (UpgradeText.DescribeOldPrograms(state).Case is string problem)
             return state.Reject(request, RejectionCause.UnsupportedFeatureLevel, problem);
 
-        return StateChecks.StartCheck(Update(state, requests => requests with { Upgrade = new(request, GetTrialDeadline(state)) }));
+        return StateChecks.StartCheck(Update(state, requests => requests with { Upgrade = new(request, GetDryRunDeadline(state)) }));
     }
 
     /// <summary>Answers the operator's request when the leader has stepped down.</summary>
@@ -75,16 +75,16 @@ internal static class Upgrades
         }
 
         if (!AreAllReady(state, leader, check)) return state.ToTransition();
-        return FeatureLevels.GetChanges(state, target).IsEmpty ? Append(state, target) : StartFinalTrial(state);
+        return FeatureLevels.GetChanges(state, target).IsEmpty ? Append(state, target) : StartFinalDryRun(state);
     }
 
     private static ClusterMetadata GetTarget(NodeState state, Leader leader) =>
         leader.Requests.Upgrade is null ? FeatureLevels.GetAllowed(state) : FeatureLevels.GetSupported(state);
 
-    /// <remarks>The library level changes no state, so it waits for no trial. But it must not prevent a rollback after one.</remarks>
+    /// <remarks>The library level changes no state, so it waits for no dry run. But it must not prevent a rollback after one.</remarks>
     private static bool HaveAllPassed(NodeState state, ClusterMetadata target) => FeatureLevels.GetChanges(state, target).IsEmpty
-        ? FeatureLevels.FindFailedTrials(state).IsEmpty
-        : FeatureLevels.FindMembers(state, node => node.UpgradeTrial != UpgradeTrialResult.Passed).IsEmpty;
+        ? FeatureLevels.FindFailedDryRuns(state).IsEmpty
+        : FeatureLevels.FindMembers(state, node => node.UpgradeDryRun != UpgradeDryRunResult.Passed).IsEmpty;
 
     /// <remarks>A member that is down, or cannot apply the log, may be the sign of a bad release.</remarks>
     private static bool AreAllReady(NodeState state, Leader leader, LevelCheck check)
@@ -95,33 +95,33 @@ internal static class Upgrades
         bool HasApplied(ApplyProgress progress) => progress.LastApplied >= check.Index && progress.Load != StateMachineLoad.Blocked;
     }
 
-    /// <remarks>The runtime starts a trial at each <see cref="Payload.CheckState"/>.</remarks>
-    private static Transition StartFinalTrial(NodeState before) => StateChecks.StartCheck(before).Then(state =>
+    /// <remarks>The runtime starts a dry run at each <see cref="Payload.CheckState"/>.</remarks>
+    private static Transition StartFinalDryRun(NodeState before) => StateChecks.StartCheck(before).Then(state =>
     {
         if (state.Log.LastIndex == before.Log.LastIndex) return state.ToTransition();
 
-        var trial = new FinalTrial(state.Log.LastIndex, GetTrialDeadline(state));
-        return Update(state, requests => requests with { FinalTrial = trial, LevelCheck = null }).ToTransition();
+        var dryRun = new FinalDryRun(state.Log.LastIndex, GetDryRunDeadline(state));
+        return Update(state, requests => requests with { FinalDryRun = dryRun, LevelCheck = null }).ToTransition();
     });
 
-    private static Transition EndFinalTrial(NodeState state, LogIndex triedIndex)
+    private static Transition EndFinalDryRun(NodeState state, LogIndex triedIndex)
     {
-        if (state.Role is not Leader { Requests.FinalTrial: { } trial } leader || triedIndex < trial.Index) return state.ToTransition();
+        if (state.Role is not Leader { Requests.FinalDryRun: { } dryRun } leader || triedIndex < dryRun.Index) return state.ToTransition();
 
         // A member may have restarted with another program meanwhile.
         var target = GetTarget(state, leader);
         var mayRaise = Membership.IsIdle(state, leader) && target != state.Configuration.Metadata && HaveAllPassed(state, target);
-        var ended = Update(state, requests => requests with { FinalTrial = null });
+        var ended = Update(state, requests => requests with { FinalDryRun = null });
         return mayRaise ? Append(ended, target) : ended.ToTransition();
     }
 
-    /// <summary>Lets commands continue. They will not wait again before the late trial has ended.</summary>
-    private static NodeState AbandonTrial(NodeState state) =>
-        WithResult(Update(state, requests => requests with { FinalTrial = null }), UpgradeTrialResult.None);
+    /// <summary>Lets commands continue. They will not wait again before the late dry run has ended.</summary>
+    private static NodeState AbandonDryRun(NodeState state) =>
+        WithResult(Update(state, requests => requests with { FinalDryRun = null }), UpgradeDryRunResult.None);
 
-    /// <remarks>An earlier trial may have to end first, and each may take twice as long as the last one.</remarks>
-    private static MonotonicTime GetTrialDeadline(NodeState state) =>
-        state.Now + 2 * SlowStorage.GetWriteRoundTimeout(state) + 4 * state.UpgradeTrialDuration;
+    /// <remarks>An earlier dry run may have to end first, and each may take twice as long as the last one.</remarks>
+    private static MonotonicTime GetDryRunDeadline(NodeState state) =>
+        state.Now + 2 * SlowStorage.GetWriteRoundTimeout(state) + 4 * state.UpgradeDryRunDuration;
 
     private static Transition Append(NodeState state, ClusterMetadata target)
     {
@@ -141,8 +141,8 @@ internal static class Upgrades
             : ended.Answer(upgrade.Request, new RequestOutcome.Done());
     }
 
-    private static NodeState WithResult(NodeState state, UpgradeTrialResult result) =>
-        state.Identity.Info.UpgradeTrial == result ? state : state.WithInfo(state.Identity.Info with { UpgradeTrial = result });
+    private static NodeState WithResult(NodeState state, UpgradeDryRunResult result) =>
+        state.Identity.Info.UpgradeDryRun == result ? state : state.WithInfo(state.Identity.Info with { UpgradeDryRun = result });
 
     private static NodeState WithCheck(NodeState state, LevelCheck? check) =>
         Update(state, requests => requests with { LevelCheck = check });

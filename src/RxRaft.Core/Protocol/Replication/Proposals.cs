@@ -136,10 +136,10 @@ internal static class Proposals
         new(state, Proposal.Unpack(proposals).Map(proposal => CreateAnswer(state, from, proposal, outcome)).Strict(), []);
 
     private static Transition AppendOrHold(NodeState state, Leader leader, Option<NodeId> from, Seq<Proposal> proposals) =>
-        state.IsServicePaused || WallClocks.AwaitsDate(state) ? AnswerAll(state, from, proposals, new RequestOutcome.NotLeader(None))
+        state.IsServicePaused || WallClocks.AwaitsWallClock(state) ? AnswerAll(state, from, proposals, new RequestOutcome.NotLeader(None))
         : SpaceShortage.RejectsCommands(state, leader)
             ? RejectAll(state, from, proposals, SpaceShortage.CreateOutcome(state, leader, isForwarded: from.IsSome))
-        : leader.Requests.FinalTrial is not null
+        : leader.Requests.FinalDryRun is not null
             ? AnswerAll(state, from, proposals, new RequestOutcome.Busy("the cluster is upgrading its state"))
         : leader.Requests.Transfer.Case is PendingTransfer { IsDraining: false } transfer
             ? HoldProposals(state, leader, transfer, from, Proposal.Unpack(proposals))

@@ -18,11 +18,11 @@ internal static class ReplicatedClock
     public static long GetWallClock(this ClockState clock, MonotonicTime now)
     {
         var start = clock.ClusterClockStart.IsSome ? clock.ClusterClockStart : clock.WallClockStart;
-        return start.IsSome ? ToDate((TimeSpan)start, now) : 0;
+        return start.IsSome ? ToWallClock((TimeSpan)start, now) : 0;
     }
 
     /// <summary>Returns what a wall clock with this start shows at a time of the node, in whole milliseconds since the year 1.</summary>
-    public static long ToDate(TimeSpan start, MonotonicTime now) =>
+    public static long ToWallClock(TimeSpan start, MonotonicTime now) =>
         Math.Clamp((start + now.SinceStart).Ticks / TimeSpan.TicksPerMillisecond, 0, Payload.Command.MaxWallClock);
 
     /// <summary>Returns the <see cref="NodeState.LastCommandTime"/> after the log has got these entries.</summary>

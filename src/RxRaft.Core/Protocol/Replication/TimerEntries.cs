@@ -18,7 +18,7 @@ internal static class TimerEntries
         // The target of a leadership transfer must keep the whole log (§3.10).
         if (state.Role is not Role.Leader { Requests.HoldsProposals: false } leader || due.Term != state.CurrentTerm
             || ArePending(state, due.LastApplied) || SpaceShortage.RejectsCommands(state, leader) || state.IsServicePaused
-            || WallClocks.AwaitsDate(state) || leader.Requests.FinalTrial is not null)
+            || WallClocks.AwaitsWallClock(state) || leader.Requests.FinalDryRun is not null)
             return state.ToTransition();
 
         var entries = due.Commands.IsEmpty ? CreateTick(state) : Proposals.CreateEntries(state, due.Commands);

@@ -61,7 +61,7 @@ internal static class SnapshotInstallation
             : follower.Then(StoreChunk, leader, request);
     }
 
-    /// <summary>Installs a snapshot that is completely stored. One that does not fit is requested again after a pause.</summary>
+    /// <summary>Installs a snapshot that is completely stored. One that does not fit is requested again after a backoff.</summary>
     public static Transition OnChunkEnded(NodeState state, Input.SnapshotChunkEnded result)
     {
         var space = state.Space with { IsStoringLastChunk = state.Space.IsStoringLastChunk && !result.IsAwaited };

@@ -67,7 +67,7 @@ internal static class Disasters
         var clone = run.AddStaging(incident.Random);
         var node = clone.Processes[0];
         node.FeatureLevelLimit = run.Site.Members[0].FeatureLevelLimit;
-        Found(clone, node, backup, incident.Random, isCopy: true);
+        Found(clone, node, backup, incident.Random, isClone: true);
 
         incident.OnTick = () => run.CheckSafety(clone.Swarm.Definition.CloneInvariants);
         run.Operator.RequireAt(node, "read the clone", async operations => (await operations.CreateBackupAsync()).Dispose());
@@ -116,7 +116,7 @@ internal static class Disasters
         run.Operator.WhileStopped(stopsClients ? run.Site.Deployed : members, () =>
         {
             run.Wait(Downtime);
-            Found(run.Site, first, getData(), incident.Random, isCopy: false);
+            Found(run.Site, first, getData(), incident.Random, isClone: false);
             run.Site.Swarm.Definition.DataLosses.OnNext(lostSince);
         });
         if (members.Count > 1) StartOnly(run, first, count: incident.Choose(1, members.Count / 2 + 1, members.Count));
@@ -138,10 +138,10 @@ internal static class Disasters
         });
     }
 
-    private static void Found(Site site, SwarmProcess first, StorageBackup old, SeededRandom random, bool isCopy)
+    private static void Found(Site site, SwarmProcess first, StorageBackup old, SeededRandom random, bool isClone)
     {
         var date = site.Cluster.GetWallClock(first.Node);
-        var state = NewCluster.Create(old.State.Log, old.State.CurrentTerm, first.Node, date, isCopy, random.NextUInt64);
+        var state = NewCluster.Create(old.State.Log, old.State.CurrentTerm, first.Node, date, isClone, random.NextUInt64);
         site.Cluster.ReplaceCluster(first.Node, old with { State = state });
     }
 }

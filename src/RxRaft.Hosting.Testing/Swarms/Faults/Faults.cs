@@ -117,7 +117,7 @@ public static class Faults
     public static Fault StalledApply { get; } =
         new("stalled Apply", MachineFaults.StallApply) { Targets = MachineFaults.HasStateMachine, CanLast = true };
 
-    /// <summary>The date of a node is wrong, by 10 s to a day.</summary>
+    /// <summary>The wall clock of a node is wrong, by 10 s to a day.</summary>
     public static Fault WrongClock { get; } = new("wrong clock", MachineFaults.SetClock)
     {
         Targets = process => process.IsNode,

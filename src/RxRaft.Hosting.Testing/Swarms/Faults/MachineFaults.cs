@@ -190,7 +190,7 @@ internal static class MachineFaults
         var (error, isAhead) = (TimeSpan.FromSeconds(incident.Choose(10, 3_600, 86_400)), incident.Random.NextBool(0.5));
         incident.Detail = $"{RunTrace.Format(error)} {(isAhead ? "ahead" : "behind")}";
         incident.Cluster.SetWallClockOffset(incident.Process.Node, isAhead ? error : -error);
-        incident.OnTick = () => incident.MustBeReported = HasStateMachine(incident.Process);       // other nodes do not use the date
+        incident.OnTick = () => incident.MustBeReported = HasStateMachine(incident.Process);       // other nodes do not use the wall clock
         incident.OnEnd(() => incident.Cluster.SetWallClockOffset(incident.Process.Node, TimeSpan.Zero));
     }
 
@@ -218,7 +218,7 @@ internal static class MachineFaults
         { Compaction.Incoming.IsSome: true } => "the receipt of a snapshot",
         { Role: not Role.Leader } => null,
         { Configuration: ClusterConfiguration.Joint } => "a joint configuration",
-        { Role: Role.Leader { Requests.FinalTrial: not null } } => "the dry run of an upgrade",
+        { Role: Role.Leader { Requests.FinalDryRun: not null } } => "the dry run of an upgrade",
         { Role: Role.Leader { Requests.Transfer.IsSome: true } } => "a transfer",
         { Role: Role.Leader { Requests.Change.IsSome: true } } => "a change of members",
         _ => null,

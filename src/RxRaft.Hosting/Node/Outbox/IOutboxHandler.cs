@@ -7,7 +7,7 @@ namespace RxRaft.Hosting;
 /// <typeparam name="T">Describes the work, for example a mail.</typeparam>
 public interface IOutboxHandler<T>
 {
-    /// <summary>Does the work of one item. If it returns, the item is removed; if it throws, it is called again after a pause.</summary>
+    /// <summary>Does the work of one item. If it returns, the item is removed; if it throws, it is called again after a backoff.</summary>
     /// <param name="item">It is done <b>at least once</b>, so pass its key to the receiver, which must ignore repetitions.</param>
     /// <param name="fencingToken">A receiver that rejects lower tokens than it has seen is safe from a deposed leader.</param>
     /// <param name="cancellationToken">

@@ -10,7 +10,7 @@ public interface IScheduledJob
     /// <param name="run">The occurrence, and the fencing token for your store.</param>
     /// <param name="cancellationToken">Cancelled when the host stops, and when this process loses its lease.</param>
     /// <returns>
-    /// If it completes before the token is cancelled, the occurrence is done. Otherwise it is repeated: after an exception with pauses of
+    /// If it completes before the token is cancelled, the occurrence is done. Otherwise it is repeated: after an exception with backoffs of
     /// 1 to 10 s, and in another process if it keeps failing. A process can also die just after the work, so that must be idempotent.
     /// </returns>
     Task ExecuteAsync(JobRun run, CancellationToken cancellationToken);

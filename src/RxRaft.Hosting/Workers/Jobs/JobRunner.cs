@@ -10,7 +10,7 @@ namespace RxRaft.Hosting;
 internal sealed class JobRunner(
     string group, JobSchedule schedule, Func<JobRun, CancellationToken, Task> execute, WorkerServices services, TimeProvider time)
 {
-    /// <summary>The plan is then made again, in case the date of the cluster was wrong.</summary>
+    /// <summary>The plan is then made again, in case the cluster's wall clock was wrong.</summary>
     private static readonly TimeSpan MaxWait = TimeSpan.FromHours(1);
 
     private readonly string name = JobState.GetName(group);
@@ -35,7 +35,7 @@ internal sealed class JobRunner(
                 ? await TryWaitAsync(owner, job, now, stop).ConfigureAwait(false)
                 : await TryRunAsync(owner, job, now, stop).ConfigureAwait(false);
             if (isAccepted) HasMadeProgress = true;
-            else await Task.Delay(WorkerSchedule.RetryPause, time, stop).ConfigureAwait(false);
+            else await Task.Delay(WorkerSchedule.RetryBackoff, time, stop).ConfigureAwait(false);
         }
     }
 
@@ -86,7 +86,7 @@ internal sealed class JobRunner(
             }
             catch (Exception delay) when (delay is RaftRequestException or ResultLostException)
             {
-                await Task.Delay(WorkerSchedule.RetryPause, time, stop).ConfigureAwait(false);
+                await Task.Delay(WorkerSchedule.RetryBackoff, time, stop).ConfigureAwait(false);
             }
     }
 }

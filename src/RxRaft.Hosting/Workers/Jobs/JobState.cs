@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace RxRaft.Hosting;
 
-/// <summary>One job in the replicated state. The date of the cluster says when it is due, so the clock of no worker matters.</summary>
+/// <summary>One job in the replicated state. The cluster's wall clock says when it is due, so the clock of no worker matters.</summary>
 /// <param name="Schedule">See <see cref="JobSchedule.Text"/>.</param>
 /// <param name="Next">The first occurrence that is neither completed nor skipped.</param>
 internal sealed record JobState(string Schedule, DateTimeOffset Next)
@@ -13,7 +13,7 @@ internal sealed record JobState(string Schedule, DateTimeOffset Next)
     /// <summary>Enough for the lease of a dead owner to expire, and for a fail-over.</summary>
     private static readonly TimeSpan MaxStartDelay = TimeSpan.FromMinutes(1);
 
-    /// <summary>If the date goes back by more, it was corrected, and the job must not wait for the wrong one. As in Vixie cron.</summary>
+    /// <summary>If the clock goes back by more, it was corrected, and the job must not wait for the wrong time. As in Vixie cron.</summary>
     private static readonly TimeSpan MaxClockError = TimeSpan.FromHours(3);
 
     public JobPhase Phase { get; init; }
@@ -42,7 +42,7 @@ internal sealed record JobState(string Schedule, DateTimeOffset Next)
         : Phase == JobPhase.Waiting ? this with { Phase = JobPhase.Due, OverdueAt = now + MaxStartDelay }
         : this with { Phase = JobPhase.Overdue };
 
-    /// <summary>Returns the date after which the next occurrence must be. A date that goes back a little must not repeat a run.</summary>
+    /// <summary>Returns the date after which the next occurrence must be. A clock that goes back a little must not repeat a run.</summary>
     public DateTimeOffset GetPlanStart(DateTimeOffset now) =>
         Last is { Occurrence: var last } && last > now && last - now <= MaxClockError ? last : now;
 
@@ -88,5 +88,5 @@ internal sealed record CompletedRun(DateTimeOffset Occurrence, string Process, T
 
 /// <summary>The answer to a command for a job.</summary>
 /// <param name="Job">Null if the cluster does not know it.</param>
-/// <param name="Now">The date of the cluster.</param>
+/// <param name="Now">The cluster's wall clock.</param>
 internal sealed record JobView(JobState? Job, DateTimeOffset Now);

@@ -98,7 +98,7 @@ internal sealed class ClientCalls<TState, TCommand, TResult>
         if (hasTimedOut && !(duration >= timeout || duration >= earliestTimeout))
             Fail($"a request at {node.Id} timed out after only {Transcript.FormatTime(duration)}");
 
-        // The pause before a retry is not cut short.
+        // The backoff before a retry is not cut short.
         var latestEnd = timeout + options.Protocol.HeartbeatInterval + Tolerance;
         if (duration > latestEnd && asleepUntil.GetValueOrDefault(node.Id) <= start)
             Fail($"a request at {node.Id} took {Transcript.FormatTime(duration)}, in spite of its RequestTimeout");

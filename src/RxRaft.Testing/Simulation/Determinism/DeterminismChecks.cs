@@ -71,7 +71,7 @@ internal sealed class DeterminismChecks(ClusterProperties properties) : IStateMa
         public override TState UpgradeState(TState state, int featureLevel) =>
             check.Change(state, old => base.UpgradeState(old, featureLevel), nameof(UpgradeState));
 
-        public override TState ApplyRestore(TState state, bool isCopy, ApplyContext context) =>
-            check.Change(state, old => base.ApplyRestore(old, isCopy, context), nameof(ApplyRestore));
+        public override TState ApplyRestore(TState state, bool isClone, ApplyContext context) =>
+            check.Change(state, old => base.ApplyRestore(old, isClone, context), nameof(ApplyRestore));
     }
 }

@@ -69,6 +69,6 @@ internal sealed class NetworkPath
     /// <summary>The speed of each connection.</summary>
     public double BytesPerSecond { get; set; } = double.PositiveInfinity;
 
-    /// <summary>Whether packets are lost. TCP sends them again, after pauses that double.</summary>
+    /// <summary>Whether packets are lost. TCP sends them again, after backoffs that double.</summary>
     public bool IsCut { get; set; }
 }

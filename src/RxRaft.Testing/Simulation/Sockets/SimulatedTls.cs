@@ -80,11 +80,11 @@ internal sealed class SimulatedTls(NodeId owner) : ITls
         public void Check() => loop.Schedule(tls.CheckTime, () =>
         {
             if (record[0] == HandshakeRecordType && used.IsTrusted(Remote))
-                onSecured(new SecuredSocket(socket, Remote, tls.credentials.Select(Judge).DistinctUntilChanged()));
+                onSecured(new SecuredSocket(socket, Remote, tls.credentials.Select(Assess).DistinctUntilChanged()));
             else onFailed(new ConnectionRejectedException(ConnectionRejectionReason.TlsFailed, Untrusted));
         });
 
-        private Trust Judge(Credentials current) =>
+        private Trust Assess(Credentials current) =>
             !current.IsTrusted(Remote) ? new Trust.Lost(Untrusted) : current == used ? new Trust.Current() : new Trust.Outdated();
 
         private void Try(Action step)

@@ -166,7 +166,7 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
             if (earlierSession is not null && earlierSession.ClusterIdentity != next.ClusterIdentity) throw CreateExpired(earlierSession);
             if (name.Case is not StreamName(var text) || await TryClaim(text, next).ContinueInline()) return next;
 
-            await requests.Pause(requests.CreateDeadline(), failures, cancellationToken).ContinueInline();
+            await requests.BackOff(requests.CreateDeadline(), failures, cancellationToken).ContinueInline();
         }
     }
 
@@ -225,8 +225,8 @@ internal sealed class CommandStream<TCommand, TResult> : IAsyncEnumerator<TResul
             throw outcome.ToException();
         }
 
-        // The first attempt may only have come too early. Now the commands before it are applied, so a pause would not help.
-        return earlierFailures == 0 ? Task.CompletedTask : requests.Pause(requests.CreateDeadline(), earlierFailures, cancellationToken);
+        // The first attempt may only have come too early. Now the commands before it are applied, so a backoff would not help.
+        return earlierFailures == 0 ? Task.CompletedTask : requests.BackOff(requests.CreateDeadline(), earlierFailures, cancellationToken);
     }
 
     private CommandStreamException CreateException(Exception cause)

@@ -82,7 +82,7 @@ internal sealed class CommandStreams<TCommand, TResult>(
             var outcome = await attempt(requests.CreateDeadline()).ContinueInline();
             if (!IsTemporary(outcome)) return outcome.GetResult();
 
-            await requests.Pause(requests.CreateDeadline(), failures, cancellationToken).ContinueInline();
+            await requests.BackOff(requests.CreateDeadline(), failures, cancellationToken).ContinueInline();
         }
     }
 

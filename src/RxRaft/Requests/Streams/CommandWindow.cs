@@ -8,7 +8,7 @@ namespace RxRaft;
 /// <summary>The commands of a stream that have no result yet, in their order, and their attempts. One thread at a time.</summary>
 /// <remarks>
 /// A sliding window with go-back-N, as in TCP. The session drops every command after a gap, so a retry of the oldest command repeats all
-/// later ones. It does so with a slow start, because otherwise a busy leader would get the whole window again for each free place.
+/// later ones. It does so with a slow start, because otherwise a busy leader would get the whole window again for each free slot.
 /// </remarks>
 /// <param name="channel">Makes the attempts.</param>
 /// <param name="measure">Called before each attempt.</param>

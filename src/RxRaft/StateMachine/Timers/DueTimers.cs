@@ -19,10 +19,10 @@ internal sealed class DueTimers<TState, TCommand, TResult>(
     /// <summary>Limits how long the commands of clients wait behind a batch, if each timer does much work.</summary>
     private static readonly TimeSpan MaxLookahead = TimeSpan.FromMilliseconds(2);
 
-    // Each has its own pauses, so that a stuck timer does not hold up those of the other clock.
+    // Each has its own backoffs, so that a stuck timer does not hold up those of the other clock.
     private readonly TimerClock elapsedClock = new(isWallClock: false);
     private readonly TimerClock wallClock = new(isWallClock: true);
-    private bool isTurnOfDates;
+    private bool isTurnOfWallClock;
 
     /// <summary>Why a timer is stuck; null if none is.</summary>
     public string? Problem => elapsedClock.Backoff.Problem ?? wallClock.Backoff.Problem;
@@ -39,8 +39,9 @@ internal sealed class DueTimers<TState, TCommand, TResult>(
     /// <remarks>Timers are only checked once the part is active.</remarks>
     private int PartNumber => (int)view.State.Configuration.Metadata.FindPartNumber(part);
 
-    /// <summary>When a stuck timer is tried again; <see cref="MonotonicTime.Never"/> if none has a pause after this time.</summary>
-    public MonotonicTime GetPauseEnd(MonotonicTime now) => MonotonicTime.Min(elapsedClock.GetPauseEnd(now), wallClock.GetPauseEnd(now));
+    /// <summary>When a stuck timer is tried again; <see cref="MonotonicTime.Never"/> if none is in backoff after this time.</summary>
+    public MonotonicTime GetBackoffEnd(MonotonicTime now) =>
+        MonotonicTime.Min(elapsedClock.GetBackoffEnd(now), wallClock.GetBackoffEnd(now));
 
     public void Reset()
     {
@@ -55,7 +56,7 @@ internal sealed class DueTimers<TState, TCommand, TResult>(
         {
             var timer = stateMachine.GetNextTimer(state).IfNone(default(Timer<TCommand>));
             if (timer.AtElapsedTime.IsNone) elapsedClock.Reset();
-            if (timer.AtDate.IsNone) wallClock.Reset();
+            if (timer.AtWallClock.IsNone) wallClock.Reset();
             IsNextUnknown = false;
             return timer;
         }
@@ -64,27 +65,27 @@ internal sealed class DueTimers<TState, TCommand, TResult>(
             IsNextUnknown = true;
             var backoff = elapsedClock.Backoff;
             backoff.OnDue(long.MinValue, default, now);
-            if (now >= backoff.PauseEnd) backoff.OnFailure($"GetNextTimer throws {ApplyReports.Describe(failure)}", now);
+            if (now >= backoff.RetryAt) backoff.OnFailure($"GetNextTimer throws {ApplyReports.Describe(failure)}", now);
             return default;
         }
     }
 
-    /// <summary>Returns the next batch of commands; empty if no timer is due, or those that are due have a pause.</summary>
+    /// <summary>Returns the next batch of commands; empty if no timer is due, or those that are due are in backoff.</summary>
     /// <param name="next">The next timers of the state.</param>
     /// <param name="state">The leader's state.</param>
     /// <param name="context">The clocks now, and the index that the first command is likely to get.</param>
-    /// <param name="allowsDates">Whether the cluster's wall clock is confirmed.</param>
+    /// <param name="allowsWallClock">Whether the cluster's wall clock is confirmed.</param>
     /// <param name="now">The node's time.</param>
-    public Seq<Proposal> Collect(Timer<TCommand> next, TState state, ApplyContext context, bool allowsDates, MonotonicTime now)
+    public Seq<Proposal> Collect(Timer<TCommand> next, TState state, ApplyContext context, bool allowsWallClock, MonotonicTime now)
     {
         List<Proposal>? batch = null;
-        var (searchesElapsed, searchesDates) = (true, true);
-        for (var bytes = 0; SelectDue(next, context, allowsDates, now) is { } timer;)
+        var (searchesElapsed, searchesWallClock) = (true, true);
+        for (var bytes = 0; SelectDue(next, context, allowsWallClock, now) is { } timer;)
         {
             var (clock, backoff, serialized) = (timer.Clock, timer.Clock.Backoff, timer.Bytes);
             (batch ??= []).Add(new(new Payload.Command(requests.Ids.Next(PartNumber), FirstUnanswered: 0, serialized)));
             bytes += serialized.Length;
-            isTurnOfDates = clock == elapsedClock;
+            isTurnOfWallClock = clock == elapsedClock;
 
             var ownContext = context with { Index = context.Index + (batch.Count - 1) };
             var (after, problem) = TryApply(state, serialized, ownContext);
@@ -96,7 +97,7 @@ internal sealed class DueTimers<TState, TCommand, TResult>(
             if (problem is not null) backoff.OnFailure($"its command {Format(serialized)} {problem}", now);
 
             // The search costs calls of Apply. So it runs once in a batch, unless a known loop may hide among other timers.
-            ref var searches = ref clock == elapsedClock ? ref searchesElapsed : ref searchesDates;
+            ref var searches = ref clock == elapsedClock ? ref searchesElapsed : ref searchesWallClock;
             if (searches && MayLoop(timer, following, context))
                 searches = !DetectLoop(timer, state, ownContext, now) && clock.Loop.IsThrottled;
 
@@ -108,15 +109,15 @@ internal sealed class DueTimers<TState, TCommand, TResult>(
     }
 
     /// <summary>The clocks take turns, so that no number of timers on one of them holds up the other.</summary>
-    private DueTimer? SelectDue(Timer<TCommand> next, ApplyContext context, bool allowsDates, MonotonicTime now)
+    private DueTimer? SelectDue(Timer<TCommand> next, ApplyContext context, bool allowsWallClock, MonotonicTime now)
     {
         DueTimer? PrepareElapsed() => Prepare(elapsedClock, next, context, isAllowed: true, now);
-        DueTimer? PrepareDate() => Prepare(wallClock, next, context, allowsDates, now);
+        DueTimer? PrepareWallClock() => Prepare(wallClock, next, context, allowsWallClock, now);
 
-        return isTurnOfDates ? PrepareDate() ?? PrepareElapsed() : PrepareElapsed() ?? PrepareDate();
+        return isTurnOfWallClock ? PrepareWallClock() ?? PrepareElapsed() : PrepareElapsed() ?? PrepareWallClock();
     }
 
-    /// <returns>Null if no timer of the clock is due, or it has a pause, or a command that must not enter the log.</returns>
+    /// <returns>Null if no timer of the clock is due, or it is in backoff, or has a command that must not enter the log.</returns>
     private DueTimer? Prepare(TimerClock clock, Timer<TCommand> next, ApplyContext context, bool isAllowed, MonotonicTime now)
     {
         if (clock.Find(next).Case is not ValueTuple<long, TCommand>(var due, var command)) return null;
@@ -138,7 +139,7 @@ internal sealed class DueTimers<TState, TCommand, TResult>(
 
         var (bytes, problem) = Serialize(command);
         clock.Backoff.OnDue(due, bytes, now);
-        if (now < clock.Backoff.PauseEnd) return null;
+        if (now < clock.Backoff.RetryAt) return null;
         if (problem is null) return new(clock, due, command, bytes);
 
         clock.Backoff.OnFailure($"its command cannot be proposed: {problem}", now);

@@ -1,11 +1,11 @@
 namespace RxRaft;
 
-/// <summary>The pauses of a timer that stays the next one although it has fired. Not thread-safe.</summary>
-/// <remarks>A timer is recognized by its time and by the bytes of its command. Any other timer starts without a pause.</remarks>
+/// <summary>The backoffs of a timer that stays the next one although it has fired. Not thread-safe.</summary>
+/// <remarks>A timer is recognized by its time and by the bytes of its command. Any other timer starts without a backoff.</remarks>
 internal sealed class TimerBackoff
 {
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan FirstBackoff = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan MaxBackoff = TimeSpan.FromSeconds(10);
 
     /// <summary>Many items may have the same deadline and command. But a command that only counts its calls would never end.</summary>
     private static readonly TimeSpan MaxRepetition = TimeSpan.FromMinutes(1);
@@ -19,7 +19,7 @@ internal sealed class TimerBackoff
     private bool hasCompared;
 
     /// <summary>The timer must not fire before this time.</summary>
-    public MonotonicTime PauseEnd { get; private set; }
+    public MonotonicTime RetryAt { get; private set; }
 
     /// <summary>Why the timer has failed; null if it has not.</summary>
     public string? Problem { get; private set; }
@@ -35,7 +35,7 @@ internal sealed class TimerBackoff
 
     public bool HasRepeatedTooLong(MonotonicTime now) => now - firstFired > MaxRepetition;
 
-    /// <summary>Returns whether to compare the states by value now: once for a timer that keeps firing, and after each pause.</summary>
+    /// <summary>Returns whether to compare the states by value now: once for a timer that keeps firing, and after each backoff.</summary>
     public bool TryBeginComparison(MonotonicTime now)
     {
         if (hasCompared || now - firstFired < RepetitionBeforeComparison) return false;
@@ -48,10 +48,10 @@ internal sealed class TimerBackoff
     {
         // The first text stays, because each new one would be logged as an alarm.
         Problem ??= cause;
-        PauseEnd = now + TimeSpan.FromTicks(Math.Min(MaxPause.Ticks, FirstPause.Ticks << Math.Min(failures, 20)));
+        RetryAt = now + TimeSpan.FromTicks(Math.Min(MaxBackoff.Ticks, FirstBackoff.Ticks << Math.Min(failures, 20)));
         failures++;
         hasCompared = false;
     }
 
-    public void Reset() => (timer, failures, Problem, hasCompared, PauseEnd) = (null, 0, null, false, MonotonicTime.Zero);
+    public void Reset() => (timer, failures, Problem, hasCompared, RetryAt) = (null, 0, null, false, MonotonicTime.Zero);
 }

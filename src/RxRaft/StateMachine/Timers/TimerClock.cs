@@ -1,7 +1,7 @@
 namespace RxRaft;
 
 /// <summary>One of the two clocks of timers, with all that holds its timers back. Times are in ticks. Not thread-safe.</summary>
-/// <param name="isWallClock">True for the timers at a date, false for those at an elapsed time.</param>
+/// <param name="isWallClock">True for the wall-clock timers, false for those at an elapsed time.</param>
 internal sealed class TimerClock(bool isWallClock)
 {
     public TimerBackoff Backoff { get; } = new();
@@ -12,13 +12,13 @@ internal sealed class TimerClock(bool isWallClock)
     public MonotonicTime DelayEnd { get; set; }
 
     /// <summary>Returns when a timer that is held back may fire; <see cref="MonotonicTime.Never"/> if none waits after this time.</summary>
-    public MonotonicTime GetPauseEnd(MonotonicTime now) => MonotonicTime.Min(
-        Backoff.PauseEnd > now ? Backoff.PauseEnd : MonotonicTime.Never,
+    public MonotonicTime GetBackoffEnd(MonotonicTime now) => MonotonicTime.Min(
+        Backoff.RetryAt > now ? Backoff.RetryAt : MonotonicTime.Never,
         DelayEnd > now ? DelayEnd : MonotonicTime.Never);
 
     /// <summary>Returns the timer of this clock, if there is one.</summary>
     public Option<(long Due, TCommand Command)> Find<TCommand>(Timer<TCommand> next) => isWallClock
-        ? next.AtDate.Map(timer => (timer.Date.UtcTicks, timer.Command))
+        ? next.AtWallClock.Map(timer => (timer.Time.UtcTicks, timer.Command))
         : next.AtElapsedTime.Map(timer => (timer.ElapsedTime.Ticks, timer.Command));
 
     /// <summary>Returns when the timer of this clock is due; <see cref="long.MaxValue"/> if there is none.</summary>

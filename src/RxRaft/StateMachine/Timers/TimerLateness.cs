@@ -13,7 +13,7 @@ internal readonly record struct TimerLateness(Option<MonotonicTime> OverdueSince
     {
         // A timer may have any time, such as TimeSpan.MinValue for "at once".
         var elapsedTime = next.AtElapsedTime.Map(timer => Durations.Max(timer.ElapsedTime, -Limit)).IfNone(context.ElapsedTime);
-        var date = next.AtDate.Map(timer => timer.Date).IfNone(context.WallClock);
+        var date = next.AtWallClock.Map(timer => timer.Time).IfNone(context.WallClock);
         return Durations.Max(TimeSpan.Zero, Durations.Max(context.ElapsedTime - elapsedTime, context.WallClock - date));
     }
 

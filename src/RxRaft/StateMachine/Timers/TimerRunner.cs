@@ -21,9 +21,9 @@ internal sealed class TimerRunner<TState, TCommand, TResult>(
     private static readonly TimeSpan MaxTickInterval = TimeSpan.FromMinutes(1);
 
     /// <summary>The node drops entries for timers during a leadership transfer, or when its disks are full.</summary>
-    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan RetryBackoff = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>The longest wait with a late timer or one at a date: nothing signals that a clock or the role has changed.</summary>
+    /// <summary>The longest wait with a late timer or a wall-clock timer: nothing signals that a clock or the role has changed.</summary>
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan ShortPause = TimeSpan.FromMilliseconds(1);
@@ -86,9 +86,9 @@ internal sealed class TimerRunner<TState, TCommand, TResult>(
     private void FireOrWait(NodeState node, ReplicatedStateBuilder<TState, TResult> applied, MonotonicTime now)
     {
         var next = dueTimers.GetNext(applied.State, now);
-        var allowsDates = WallClocks.IsConfirmed(node);
+        var allowsWallClock = WallClocks.IsConfirmed(node);
         var overdue = dueTimers.IsNextUnknown ? TimeSpan.MaxValue : TimeSpan.Zero;
-        if (next.AtElapsedTime.IsSome || next.AtDate.IsSome)
+        if (next.AtElapsedTime.IsSome || next.AtWallClock.IsSome)
         {
             // Entries that are not applied yet add to the elapsed time, so a command that is appended now gets at least this one.
             var elapsedTime = applied.ElapsedTime + (now - node.LastCommandTime);
@@ -98,21 +98,21 @@ internal sealed class TimerRunner<TState, TCommand, TResult>(
                 WallClock = new(node.Clock.GetWallClock(now) * TimeSpan.TicksPerMillisecond, TimeSpan.Zero),
             };
             overdue = TimerLateness.GetOverdueTime(next, context);
-            var commands = dueTimers.Collect(next, applied.State, context, allowsDates, now);
+            var commands = dueTimers.Collect(next, applied.State, context, allowsWallClock, now);
             var tickTime = GetTickTime(next, context, node, hasTimeOfTerm: applied.ClockTerm == node.CurrentTerm);
             if (!commands.IsEmpty || tickTime <= now) Submit(node, new(node.CurrentTerm, applied.LastApplied, commands), now);
-            else WakeBy(MonotonicTime.Min(tickTime, GetDueTime(next, context, allowsDates, now)));
+            else WakeBy(MonotonicTime.Min(tickTime, GetDueTime(next, context, allowsWallClock, now)));
         }
 
-        WakeBy(dueTimers.GetPauseEnd(now));
+        WakeBy(dueTimers.GetBackoffEnd(now));
         lateness = node.IsServicePaused ? default : lateness.Observe(overdue, now);     // a pause counts as an outage
-        SetAlarm(DescribeProblem(waitsForClocks: next.AtDate.IsSome && !allowsDates));
+        SetAlarm(DescribeProblem(waitsForClocks: next.AtWallClock.IsSome && !allowsWallClock));
         if (overdue > TimeSpan.Zero) WakeBy(now + PollInterval);
     }
 
     private void Submit(NodeState node, Input.TimersDue due, MonotonicTime now)
     {
-        submitted = (node.Clock.LastTimerEntry, now + RetryPause);
+        submitted = (node.Clock.LastTimerEntry, now + RetryBackoff);
         WakeBy(submitted.RetryAt);
         report(due);
     }
@@ -128,16 +128,16 @@ internal sealed class TimerRunner<TState, TCommand, TResult>(
         return node.LastCommandTime + new TimeSpan(Math.Clamp(interval, MinTickInterval.Ticks, MaxTickInterval.Ticks));
     }
 
-    /// <summary>Returns when the next timer must be checked. One that is already due has a pause, or waits for the other clocks.</summary>
-    private static MonotonicTime GetDueTime(Timer<TCommand> next, ApplyContext context, bool allowsDates, MonotonicTime now)
+    /// <summary>Returns when the next timer must be checked. One that is due is in backoff, or waits for the other clocks.</summary>
+    private static MonotonicTime GetDueTime(Timer<TCommand> next, ApplyContext context, bool allowsWallClock, MonotonicTime now)
     {
         var wait = MaxTickInterval;
         if (next.AtElapsedTime.Case is ValueTuple<TimeSpan, TCommand>(var time, _) && time > context.ElapsedTime)
             wait = Min(wait, time - context.ElapsedTime);
-        if (next.AtDate.Case is ValueTuple<DateTimeOffset, TCommand>(var date, _))
+        if (next.AtWallClock.Case is ValueTuple<DateTimeOffset, TCommand>(var date, _))
             wait = Min(Min(wait, PollInterval), date > context.WallClock ? RoundUp(date - context.WallClock)
-                : allowsDates ? PollInterval
-                : RetryPause);
+                : allowsWallClock ? PollInterval
+                : RetryBackoff);
         return now + wait;
 
         static TimeSpan Min(TimeSpan first, TimeSpan second) => first < second ? first : second;
@@ -158,7 +158,7 @@ internal sealed class TimerRunner<TState, TCommand, TResult>(
 
     private string DescribeLateness(bool waitsForClocks) =>
         dueTimers.Problem is { } problem ? $"A timer blocks the later ones: {problem}. Correct Apply or GetNextTimer"
-        : waitsForClocks ? "Timers at a date are late, because no majority of the wall clocks agrees. Correct the clocks"
+        : waitsForClocks ? "Wall-clock timers are late, because no majority of the wall clocks agrees. Correct the clocks"
         : "Timers are late: they fall due faster than they are applied, or the leader cannot append. Look for other alarms, and check "
             + "that the command of a timer removes it";
 

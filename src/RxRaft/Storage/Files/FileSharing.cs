@@ -12,17 +12,17 @@ internal static class FileSharing
 
     private const int LockViolation = unchecked((int)0x80070021);
 
-    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10), Pause = TimeSpan.FromMilliseconds(25);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10), RetryBackoff = TimeSpan.FromMilliseconds(25);
 
     /// <summary>Whether an error means that a file is in use.</summary>
     public static bool IsViolation(Exception failure) => failure is IOException { HResult: Violation or LockViolation };
 
     /// <summary>Opens a file, and blocks for up to 10 s while it is in use.</summary>
-    /// <param name="sleep">Replaces the real pause between two attempts.</param>
+    /// <param name="sleep">Replaces the real backoff between two attempts.</param>
     public static T RetryOpen<T>(Func<T> open, Action<TimeSpan>? sleep = null) => Retry(open, IsViolation, sleep);
 
     /// <summary>Renames or deletes a file, and blocks for up to 10 s while it is in use.</summary>
-    /// <param name="sleep">Replaces the real pause between two attempts.</param>
+    /// <param name="sleep">Replaces the real backoff between two attempts.</param>
     public static void RetryChange(Action change, Action<TimeSpan>? sleep = null) => Retry(fun(change), MayBeInUse, sleep);
 
     /// <summary>Windows reports "access denied" for replacing an open file, and for deleting one that is mapped into memory.</summary>
@@ -32,7 +32,7 @@ internal static class FileSharing
     private static T Retry<T>(Func<T> operation, Func<Exception, bool> isTemporary, Action<TimeSpan>? sleep)
     {
         sleep ??= Thread.Sleep;
-        for (var waited = TimeSpan.Zero; ; waited += Pause)
+        for (var waited = TimeSpan.Zero; ; waited += RetryBackoff)
         {
             try
             {
@@ -40,7 +40,7 @@ internal static class FileSharing
             }
             catch (Exception failure) when (waited < MaxWait && isTemporary(failure))
             {
-                sleep(Pause);
+                sleep(RetryBackoff);
             }
         }
     }

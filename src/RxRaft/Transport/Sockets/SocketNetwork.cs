@@ -21,7 +21,7 @@ internal sealed record SocketNetwork : INetwork
     /// <summary>Returns the addresses of a name, and blocks meanwhile. The asynchronous lookup of .NET needs the thread pool.</summary>
     public Func<DnsEndPoint, IPAddress[]> LookUp { get; init; } = static name => Dns.GetHostAddresses(name.Host, name.AddressFamily);
 
-    /// <summary>The date, for the validity of certificates.</summary>
+    /// <summary>The wall clock, for the validity of certificates.</summary>
     public TimeProvider Clock { get; init; } = TimeProvider.System;
 
     /// <summary>The time between two checks of the certificates and their files.</summary>

@@ -2,11 +2,11 @@ using System.Threading;
 
 namespace RxRaft.Transport;
 
-/// <summary>The name and the rights of the client of one connection. Thread-safe.</summary>
+/// <summary>The name and the permissions of the client of one connection. Thread-safe.</summary>
 /// <param name="name">From its certificate; null without TLS.</param>
-/// <param name="rights">Null if the node restricts no client.</param>
+/// <param name="permissions">Null if the node restricts no client.</param>
 /// <param name="report">Gets the reasons of the first refusals.</param>
-internal sealed class ClientAccess(string? name, ClientRights? rights, ClientIds ids, Action<string> report)
+internal sealed class ClientAccess(string? name, ClientPermissions? permissions, ClientIds ids, Action<string> report)
 {
     /// <summary>Workers and observers try again for ever, and must not fill the log.</summary>
     private const int MaxReports = 10;
@@ -18,13 +18,13 @@ internal sealed class ClientAccess(string? name, ClientRights? rights, ClientIds
     /// <summary>Whether the client has created an id of a holder or a member.</summary>
     public Func<Guid, bool> Owns { get; } = ids.Contains;
 
-    /// <returns>Null if the client has the right.</returns>
+    /// <returns>Null if the client has the permission.</returns>
     public RequestOutcome.Rejected? Check(string part, bool isWrite)
     {
-        if (rights?.Allows(part, isWrite) != false) return null;
+        if (permissions?.Allows(part, isWrite) != false) return null;
 
-        var (verb, list) = isWrite ? ("change", nameof(rights.Write)) : ("read", nameof(rights.Read));
-        return Refuse($"may not {verb} '{ClientRights.GetName(part)}': add that to Clients:{name}:{list} at every node");
+        var (verb, list) = isWrite ? ("change", nameof(permissions.Write)) : ("read", nameof(permissions.Read));
+        return Refuse($"may not {verb} '{ClientPermissions.GetName(part)}': add that to Clients:{name}:{list} at every node");
     }
 
     public RequestOutcome.Rejected RefuseForeignLease() =>

@@ -105,8 +105,8 @@ internal sealed class ClientAdmission(TransportContext context)
     private ClientAccess CreateAccess(ISocket socket, Proto.Hello hello)
     {
         var (owner, address) = (socket.Certificate?.FindOwner(), socket.RemoteEndPoint);
-        var rights = Options.Clients.Count == 0 ? null : ClientRights.Find(Options.Clients, owner);
-        return new(owner?.Name, rights, new(hello.ClientSecret.Memory), reason => OnRefused(address, reason));
+        var permissions = Options.Clients.Count == 0 ? null : ClientPermissions.Find(Options.Clients, owner);
+        return new(owner?.Name, permissions, new(hello.ClientSecret.Memory), reason => OnRefused(address, reason));
     }
 
     /// <summary>Selects the loop with the fewest clients, or starts a new one, up to the limit.</summary>

@@ -48,7 +48,7 @@ internal sealed class ConnectionListener : IDisposable
         }
         catch (SocketException failure)
         {
-            // For example, there are no free handles. There may be some after a pause.
+            // For example, there are no free handles. There may be some after a backoff.
             context.Monitor.Report(new TransportEvent.OperationFailed("accept", failure.Message));
             context.Loop.Schedule(context.Options.MinReconnectDelay, AcceptNext);
         }

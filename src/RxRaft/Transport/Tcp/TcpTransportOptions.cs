@@ -55,11 +55,11 @@ public sealed record TcpTransportOptions : TcpConnectionOptions
     public bool AllowPlaintext { get; init; }
 
     /// <summary>
-    /// The rights of remote clients, by the names in their certificates; the same at every node. Each has the lists <c>Read</c> and
+    /// The permissions of remote clients, by the names in their certificates; the same at every node. Each has the lists <c>Read</c> and
     /// <c>Write</c>, with names of parts or <c>main</c>, and <c>IsOperator</c>. Once one client is listed, all others may do nothing.
     /// By default every client may read and change all parts, and none is an operator. It needs TLS.
     /// </summary>
-    public IReadOnlyDictionary<string, ClientRights> Clients { get; init; } = ImmutableDictionary<string, ClientRights>.Empty;
+    public IReadOnlyDictionary<string, ClientPermissions> Clients { get; init; } = ImmutableDictionary<string, ClientPermissions>.Empty;
 
     /// <summary>Returns the identity for handshakes, on any thread. The transport calls it once, then uses its own function.</summary>
     internal Func<ClusterIdentity> GetClusterIdentity { get; init; } = () => ClusterIdentity.None;

@@ -21,7 +21,7 @@ internal sealed record CertificateUsage(string Name, string Oid, string Purpose)
     public static readonly CertificateUsage Client = new("clientAuth", "1.3.6.1.5.5.7.3.2", "connect to nodes");
 
     /// <summary>The last handshake that has worked. A starting host validates its options four times.</summary>
-    private static volatile Trial? lastSuccess;
+    private static volatile HandshakeProbe? lastSuccess;
 
     /// <summary>Says why a certificate with a private key would fail in handshakes in these roles, apart from trust and dates.</summary>
     public static Option<string> FindProblem(TlsOptions tls, params CertificateUsage[] usages)
@@ -103,11 +103,11 @@ internal sealed record CertificateUsage(string Name, string Oid, string Purpose)
     /// <remarks>Only for files. In code, the same certificate can have its key in another store.</remarks>
     private static string? FindNewHandshakeProblem(TlsOptions tls, bool isServer)
     {
-        var trial = tls.WatchedFiles is { } files ? new Trial(files.Certificate, tls.MinimumVersion, isServer) : null;
-        if (trial is not null && trial == lastSuccess) return null;
+        var probe = tls.WatchedFiles is { } files ? new HandshakeProbe(files.Certificate, tls.MinimumVersion, isServer) : null;
+        if (probe is not null && probe == lastSuccess) return null;
 
         var problem = FindHandshakeProblem(tls, isServer);
-        if (problem is null) lastSuccess = trial;
+        if (problem is null) lastSuccess = probe;
         return problem;
     }
 
@@ -129,5 +129,5 @@ internal sealed record CertificateUsage(string Name, string Oid, string Purpose)
             writer.AsStream().WriteAsync(buffer, cancellationToken);
     }
 
-    private sealed record Trial(PemFiles.PemFile Certificate, TlsVersion MinimumVersion, bool IsServer);
+    private sealed record HandshakeProbe(PemFiles.PemFile Certificate, TlsVersion MinimumVersion, bool IsServer);
 }

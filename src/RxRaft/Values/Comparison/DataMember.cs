@@ -11,7 +11,7 @@ namespace RxRaft;
 /// <summary>A field that holds data of an object.</summary>
 /// <param name="Name">Its name in the source code; that of its property if it has one.</param>
 /// <param name="Field">The field.</param>
-/// <param name="Property">The property that exposes the field, judged by its name; null if there is none, or in a library.</param>
+/// <param name="Property">The property that exposes the field, found by its name; null if there is none, or in a library.</param>
 [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Trimming.GeneratedList)]
 [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Trimming.GeneratedList)]
 internal sealed record DataMember(string Name, FieldInfo Field, PropertyInfo? Property)

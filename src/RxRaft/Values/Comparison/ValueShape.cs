@@ -40,7 +40,7 @@ internal sealed class ValueShape
     /// <summary>The kind of a collection; null for all other types.</summary>
     public CollectionKind? Kind { get; private init; }
 
-    /// <summary>Whether the value itself cannot be changed in place; its parts are judged separately. False if unknown.</summary>
+    /// <summary>Whether the value itself cannot be changed in place; its parts are assessed separately. False if unknown.</summary>
     public bool IsImmutable { get; private init; }
 
     /// <summary>Whether members count by their names instead of their positions. See <see cref="PortableSchema"/>.</summary>

@@ -42,8 +42,8 @@ internal sealed class SampledStateMachine<TState, TCommand, TResult> : StateMach
     public override TState UpgradeState(TState state, int featureLevel) =>
         Change(state, old => base.UpgradeState(old, featureLevel), nameof(UpgradeState));
 
-    public override TState ApplyRestore(TState state, bool isCopy, ApplyContext context) =>
-        Change(state, old => base.ApplyRestore(old, isCopy, context), nameof(ApplyRestore));
+    public override TState ApplyRestore(TState state, bool isClone, ApplyContext context) =>
+        Change(state, old => base.ApplyRestore(old, isClone, context), nameof(ApplyRestore));
 
     private TState Change(TState state, Func<TState, TState> change, string method)
     {

@@ -27,7 +27,7 @@ internal abstract class StateMachineWrapper<TState, TCommand, TResult>(IStateMac
 
     public virtual TState UpgradeState(TState state, int featureLevel) => inner.UpgradeState(state, featureLevel);
 
-    public virtual TState ApplyRestore(TState state, bool isCopy, ApplyContext context) => inner.ApplyRestore(state, isCopy, context);
+    public virtual TState ApplyRestore(TState state, bool isClone, ApplyContext context) => inner.ApplyRestore(state, isClone, context);
 
     public Option<Timer<TCommand>> GetNextTimer(TState state) => inner.GetNextTimer(state);
 

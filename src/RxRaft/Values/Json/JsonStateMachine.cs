@@ -49,7 +49,7 @@ public abstract class JsonStateMachine<TState, TCommand, TResult> : IStateMachin
     public virtual TState UpgradeState(TState state, int featureLevel) => state;
 
     /// <inheritdoc/>
-    public virtual TState ApplyRestore(TState state, bool isCopy, ApplyContext context) => state;
+    public virtual TState ApplyRestore(TState state, bool isClone, ApplyContext context) => state;
 
     /// <inheritdoc/>
     public virtual Option<Timer<TCommand>> GetNextTimer(TState state) => None;
@@ -70,14 +70,14 @@ public abstract class JsonStateMachine<TState, TCommand, TResult> : IStateMachin
     protected static Timer<TCommand> At(TimeSpan elapsedTime, TCommand command) => new(elapsedTime, command);
 
     /// <inheritdoc cref="Timer{TCommand}(DateTimeOffset, TCommand)"/>
-    protected static Timer<TCommand> At(DateTimeOffset date, TCommand command) => new(date, command);
+    protected static Timer<TCommand> At(DateTimeOffset wallClock, TCommand command) => new(wallClock, command);
 
     /// <summary>Combines the next timers of several queues, as <see cref="Timer{TCommand}.Or"/> does. None if all are none.</summary>
     protected static Option<Timer<TCommand>> Earliest(params ReadOnlySpan<Option<Timer<TCommand>>> timers)
     {
         var earliest = default(Timer<TCommand>);
         foreach (var timer in timers) earliest = earliest.Or(timer.IfNone(default(Timer<TCommand>)));
-        return earliest.AtElapsedTime.IsNone && earliest.AtDate.IsNone ? None : earliest;
+        return earliest.AtElapsedTime.IsNone && earliest.AtWallClock.IsNone ? None : earliest;
     }
 
     /// <summary>Returns the initial state at each feature level, from the lowest one.</summary>

@@ -27,7 +27,7 @@ public sealed class ClientRouteTests
     }
 
     [Fact]
-    public void Links_rest_while_a_follower_confirms_the_leader()
+    public void Links_are_idle_while_a_follower_confirms_the_leader()
     {
         run.Given(Opened(1, leader: 1), Opened(2, leader: 1));
 

@@ -56,7 +56,7 @@ public sealed class RedialPaceTests
     }
 
     [Fact]
-    public void Sign_of_life_ends_the_pause()
+    public void Sign_of_life_ends_the_backoff()
     {
         Assert.Equal(Now, Fail(Peer, Rejected).RetryNow().NextAttempt);
     }

@@ -163,7 +163,7 @@ public sealed class PeerLinkTests
     }
 
     [Fact]
-    public void Connection_from_the_peer_ends_the_pause_and_voids_a_refusal()
+    public void Connection_from_the_peer_ends_the_backoff_and_voids_a_refusal()
     {
         run.Given(new InboundOpened(), new Closed("reset"), new Refused());
 

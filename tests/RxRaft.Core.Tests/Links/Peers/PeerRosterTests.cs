@@ -18,7 +18,7 @@ public sealed class PeerRosterTests
     }
 
     [Fact]
-    public void Permanent_peer_needs_no_place()
+    public void Permanent_peer_needs_no_slot()
     {
         Assert.All([S1, Newcomer], permanent => Assert.True(Full.FindToEvict(Newcomer, permanent.Equals).IsNone));
     }
@@ -32,6 +32,6 @@ public sealed class PeerRosterTests
     }
 
     [Fact]
-    public void Removed_peer_frees_its_place() =>
+    public void Removed_peer_frees_its_slot() =>
         Assert.Equal(Some(S2), Full.Remove(S1).Add(new(50), Time(1)).FindToEvict(Newcomer, _ => false));
 }

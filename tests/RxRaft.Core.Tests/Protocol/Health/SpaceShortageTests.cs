@@ -135,7 +135,7 @@ public class SpaceShortageTests
     }
 
     [Fact]
-    public void Snapshot_that_does_not_fit_is_requested_again_after_a_pause()
+    public void Snapshot_that_does_not_fit_is_requested_again_after_a_backoff()
     {
         var dropped = StoringSnapshot.Process(new Input.SnapshotChunkEnded(IsStored: false, IsAwaited: true)).State;
 

@@ -2,7 +2,7 @@ using static RxRaft.Protocol.RaftMessage;
 
 namespace RxRaft.Tests;
 
-/// <summary>Which wall clock dates the commands. A clock is given by its offset from that of S1, in milliseconds.</summary>
+/// <summary>Which wall clock timestamps the commands. A clock is given by its offset from that of S1, in milliseconds.</summary>
 public sealed class WallClocksTests
 {
     private static readonly TimeSpan OwnClock = TimeSpan.FromDays(700_000);
@@ -74,7 +74,7 @@ public sealed class WallClocksTests
     [Theory]
     [InlineData(60_000, 60_000, "behind that of the majority")]
     [InlineData(-60_000, -60_000, "ahead of that of the majority")]
-    [InlineData(-60_000, 60_000, "ahead of that of S2 and behind that of S3. No majority agrees, so commands get the earliest date")]
+    [InlineData(-60_000, 60_000, "ahead of that of S2 and behind that of S3. No majority agrees, so commands get the earliest time")]
     public void Alarm_says_how_the_clocks_differ(int ofS2, int ofS3, string text) =>
         Assert.Contains(text, Assert.Single(Wait(ReadBoth(ofS2, ofS3), 50).State.Alarms).Message);
 
@@ -101,9 +101,9 @@ public sealed class WallClocksTests
     {
         var leader = SetClock(Given.Candidate(), 0).State.Receive(S2, Messages.VoteGranted(4)).State;
 
-        Assert.True(WallClocks.AwaitsDate(Wait(leader, 299).State));
-        Assert.False(WallClocks.AwaitsDate(Wait(leader, 300).State));
-        Assert.False(WallClocks.AwaitsDate(leader.Receive(S2, CreateReading(leader, 0)).State));
+        Assert.True(WallClocks.AwaitsWallClock(Wait(leader, 299).State));
+        Assert.False(WallClocks.AwaitsWallClock(Wait(leader, 300).State));
+        Assert.False(WallClocks.AwaitsWallClock(leader.Receive(S2, CreateReading(leader, 0)).State));
     }
 
     [Fact]

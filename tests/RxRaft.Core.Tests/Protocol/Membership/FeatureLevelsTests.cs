@@ -89,12 +89,12 @@ public sealed class FeatureLevelsTests
     }
 
     [Theory]
-    [InlineData(null, UpgradeTrialResult.Failed)]
-    [InlineData(1, UpgradeTrialResult.Passed)]
-    public void Canary_does_not_hold_back_a_part_that_the_previous_release_has(int? limit, UpgradeTrialResult trial)
+    [InlineData(null, UpgradeDryRunResult.Failed)]
+    [InlineData(1, UpgradeDryRunResult.Passed)]
+    public void Canary_does_not_hold_back_a_part_that_the_previous_release_has(int? limit, UpgradeDryRunResult dryRun)
     {
         var mixed = leader.Deploy(Main, Locks)
-            .WithMember(S3, info => info with { Parts = [MainUpTo(2), Locks], FeatureLevelLimit = limit, UpgradeTrial = trial });
+            .WithMember(S3, info => info with { Parts = [MainUpTo(2), Locks], FeatureLevelLimit = limit, UpgradeDryRun = dryRun });
 
         Assert.IsType<RequestOutcome.Busy>(UpgradeText.RefuseInactivePart(mixed, Locks.Name));
         Assert.Equal([new("locks", 1)], mixed.RunUpgrade().Configuration.Metadata.Parts);
@@ -130,13 +130,13 @@ public sealed class FeatureLevelsTests
     }
 
     [Theory]
-    [InlineData(false, null, UpgradeTrialResult.None, "missing at S3")]
-    [InlineData(true, 1, UpgradeTrialResult.Passed, "FeatureLevelLimit of S3")]
-    [InlineData(true, null, UpgradeTrialResult.Failed, "UpgradeState fails at S3")]
-    public void Rejection_names_the_member_that_holds_a_part_back(bool hasPart, int? limit, UpgradeTrialResult trial, string text)
+    [InlineData(false, null, UpgradeDryRunResult.None, "missing at S3")]
+    [InlineData(true, 1, UpgradeDryRunResult.Passed, "FeatureLevelLimit of S3")]
+    [InlineData(true, null, UpgradeDryRunResult.Failed, "UpgradeState fails at S3")]
+    public void Rejection_names_the_member_that_holds_a_part_back(bool hasPart, int? limit, UpgradeDryRunResult dryRun, string text)
     {
         var waiting = leader.Deploy(Main, Locks)
-            .WithMember(S3, info => info with { Parts = hasPart ? info.Parts : [Main], FeatureLevelLimit = limit, UpgradeTrial = trial })
+            .WithMember(S3, info => info with { Parts = hasPart ? info.Parts : [Main], FeatureLevelLimit = limit, UpgradeDryRun = dryRun })
             .RunUpgrade();
 
         Assert.Empty(waiting.Configuration.Metadata.Parts);

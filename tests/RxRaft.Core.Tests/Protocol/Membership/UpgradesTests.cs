@@ -9,22 +9,22 @@ public sealed class UpgradesTests
 
     private readonly NodeState deployed = Given.EstablishedLeader().Deploy(MainUpTo(2));
 
-    private NodeState InFinalTrial => deployed.RunHeartbeats(EnoughHeartbeats);
+    private NodeState InFinalDryRun => deployed.RunHeartbeats(EnoughHeartbeats);
 
     [Theory]
-    [InlineData(UpgradeTrialResult.None)]
-    [InlineData(UpgradeTrialResult.Failed)]
-    public void Commands_do_not_wait_before_every_member_has_passed_its_trial(UpgradeTrialResult ofS3)
+    [InlineData(UpgradeDryRunResult.None)]
+    [InlineData(UpgradeDryRunResult.Failed)]
+    public void Commands_do_not_wait_before_every_member_has_passed_its_dry_run(UpgradeDryRunResult ofS3)
     {
-        var waiting = deployed.WithMember(S3, info => info with { UpgradeTrial = ofS3 }).RunUpgrade();
+        var waiting = deployed.WithMember(S3, info => info with { UpgradeDryRun = ofS3 }).RunUpgrade();
 
         Assert.Equal((1, true), (GetLevel(waiting), TakesCommands(waiting)));
     }
 
     [Fact]
-    public void Neither_a_command_nor_a_timer_changes_the_state_during_the_final_trial()
+    public void Neither_a_command_nor_a_timer_changes_the_state_during_the_final_dry_run()
     {
-        var leader = InFinalTrial;
+        var leader = InFinalDryRun;
 
         var afterTimer = leader.Process(new Input.TimersDue(leader.CurrentTerm, leader.LastApplied, Command)).State;
 
@@ -35,32 +35,32 @@ public sealed class UpgradesTests
     [Theory]
     [InlineData(null, 2)]
     [InlineData("it throws", 1)]
-    public void Final_trial_decides_and_commands_continue(string? problem, int level)
+    public void Final_dry_run_decides_and_commands_continue(string? problem, int level)
     {
-        var after = InFinalTrial.TryUpgrade(problem).State.RunHeartbeats(EnoughHeartbeats);
+        var after = InFinalDryRun.TryUpgrade(problem).State.RunHeartbeats(EnoughHeartbeats);
 
         Assert.Equal((level, true), (GetLevel(after), TakesCommands(after)));
         Assert.Equal(problem is not null, after.HasAlarm(AlarmKind.UpgradeFailed));
     }
 
     [Fact]
-    public void Trial_of_an_earlier_state_does_not_count_as_the_final_one()
+    public void Dry_run_of_an_earlier_state_does_not_count_as_the_final_one()
     {
-        var early = new Input.UpgradeTried(InFinalTrial.Log.LastIndex.Previous, TimeSpan.Zero, None);
+        var early = new Input.UpgradeTried(InFinalDryRun.Log.LastIndex.Previous, TimeSpan.Zero, None);
 
-        Assert.Equal(1, GetLevel(InFinalTrial.Process(early).State));
+        Assert.Equal(1, GetLevel(InFinalDryRun.Process(early).State));
     }
 
     [Fact]
-    public void Member_that_is_rolled_back_during_the_final_trial_keeps_the_level_down() =>
-        Assert.Equal(1, GetLevel(InFinalTrial.WithMember(S3, info => info with { Parts = [MainUpTo(1)] }).TryUpgrade().State));
+    public void Member_that_is_rolled_back_during_the_final_dry_run_keeps_the_level_down() =>
+        Assert.Equal(1, GetLevel(InFinalDryRun.WithMember(S3, info => info with { Parts = [MainUpTo(1)] }).TryUpgrade().State));
 
     [Fact]
-    public void Final_trial_that_hangs_delays_commands_only_once()
+    public void Final_dry_run_that_hangs_delays_commands_only_once()
     {
-        var late = InFinalTrial.RunHeartbeats(100);
+        var late = InFinalDryRun.RunHeartbeats(100);
 
-        Assert.Equal(InFinalTrial.LastLog, late.LastLog);
+        Assert.Equal(InFinalDryRun.LastLog, late.LastLog);
         Assert.True(TakesCommands(late));
         Assert.Equal(1, GetLevel(late.TryUpgrade().State));
     }

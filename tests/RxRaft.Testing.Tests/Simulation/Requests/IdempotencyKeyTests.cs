@@ -89,7 +89,7 @@ public sealed class IdempotencyKeyTests
     }
 
     [Fact]
-    public void First_key_after_a_quiet_period_is_applied_without_a_pause()
+    public void First_key_after_a_quiet_period_is_applied_without_a_backoff()
     {
         using var cluster = Accounts.Start(new OldAccount(), ShortLived);
         cluster.Await(Deposit(cluster, S1, "old"));

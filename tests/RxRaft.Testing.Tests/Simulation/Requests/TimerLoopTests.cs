@@ -23,7 +23,7 @@ public sealed class TimerLoopTests : IDisposable
         cluster.Network.Faults = NetworkFaults.None with { MinLatency = 0.01 * Second, MaxLatency = 0.01 * Second };
     }
 
-    public enum Clock { Elapsed, Date }
+    public enum Clock { Elapsed, Wall }
 
     private RaftNode<Table, Command, int> Leader => cluster.GetNode<Table, Command, int>(cluster.Leader.Single());
 
@@ -49,9 +49,9 @@ public sealed class TimerLoopTests : IDisposable
 
     [Theory]
     [InlineData(Clock.Elapsed, 1, 0)]
-    [InlineData(Clock.Date, 1, 0)]
+    [InlineData(Clock.Wall, 1, 0)]
     [InlineData(Clock.Elapsed, 300, 0)]
-    [InlineData(Clock.Date, 1, -2)]
+    [InlineData(Clock.Wall, 1, -2)]
     public void Timer_that_sets_itself_to_now_fires_once_a_second(Clock clock, int count, int offsetSeconds)
     {
         Propose(new(clock, Id: 1, Add: count, Repeats: Endless, Offset: offsetSeconds * Second));
@@ -81,7 +81,7 @@ public sealed class TimerLoopTests : IDisposable
 
     [Theory]
     [InlineData(Clock.Elapsed, 1.1)]
-    [InlineData(Clock.Date, 0.1)]
+    [InlineData(Clock.Wall, 0.1)]
     public void Other_timer_fires_beside_a_loop(Clock clock, double maxDelaySeconds)
     {
         Propose(new(Clock.Elapsed, Id: 1, Add: 1, Repeats: Endless));
@@ -93,8 +93,8 @@ public sealed class TimerLoopTests : IDisposable
     }
 
     [Theory]
-    [InlineData(Clock.Elapsed, Clock.Date)]
-    [InlineData(Clock.Date, Clock.Elapsed)]
+    [InlineData(Clock.Elapsed, Clock.Wall)]
+    [InlineData(Clock.Wall, Clock.Elapsed)]
     public void Backlog_on_one_clock_does_not_hold_up_the_other(Clock busy, Clock other)
     {
         Propose(new(busy, Id: 1, Add: 10_000));
@@ -167,10 +167,10 @@ public sealed class TimerLoopTests : IDisposable
 
     private sealed record Table(ImmutableSortedSet<Job> Durations, ImmutableSortedSet<Job> Dates, int Runs, int Done)
     {
-        public ImmutableSortedSet<Job> Get(Clock clock) => clock == Clock.Date ? Dates : Durations;
+        public ImmutableSortedSet<Job> Get(Clock clock) => clock == Clock.Wall ? Dates : Durations;
 
         public Table Set(Clock clock, ImmutableSortedSet<Job> jobs) =>
-            clock == Clock.Date ? this with { Dates = jobs } : this with { Durations = jobs };
+            clock == Clock.Wall ? this with { Dates = jobs } : this with { Durations = jobs };
     }
 
     private sealed class Jobs : JsonStateMachine<Table, Command, int>
@@ -179,12 +179,12 @@ public sealed class TimerLoopTests : IDisposable
 
         public override Option<Timer<Command>> GetNextTimer(Table table) => Earliest(
             table.Durations.Min is { } first ? At(new TimeSpan(first.Due), new(Clock.Elapsed, first.Id)) : None,
-            table.Dates.Min is { } dated ? At(new DateTimeOffset(dated.Due, TimeSpan.Zero), new(Clock.Date, dated.Id)) : None);
+            table.Dates.Min is { } dated ? At(new DateTimeOffset(dated.Due, TimeSpan.Zero), new(Clock.Wall, dated.Id)) : None);
 
         public override (Table State, int Result) Apply(Table table, Command command, ApplyContext context)
         {
             var (clock, jobs) = (command.Clock, table.Get(command.Clock));
-            var now = clock == Clock.Date ? context.WallClock.UtcTicks : context.ElapsedTime.Ticks;
+            var now = clock == Clock.Wall ? context.WallClock.UtcTicks : context.ElapsedTime.Ticks;
             if (command.Cancels) return (table.Set(clock, [.. jobs.Where(job => job.Id != command.Id)]), 0);
             if (command.Add > 0) return (table.Set(clock, jobs.Union(Enumerable.Range(0, command.Add).Select(CreateJob))), 0);
             if (jobs.Min is not { } job || job.Due > now) return (table, 0);

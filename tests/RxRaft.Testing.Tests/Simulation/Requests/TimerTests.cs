@@ -111,7 +111,7 @@ public sealed class TimerTests : IDisposable
     }
 
     [Fact]
-    public void After_an_outage_a_date_is_due_at_once_but_a_duration_continues()
+    public void After_an_outage_a_wall_clock_timer_is_due_at_once_but_a_duration_continues()
     {
         Propose(new(Add: 1, After: 5 * Second));
         Propose(new(Add: 2, On: Noon + 5 * Second));
@@ -124,7 +124,7 @@ public sealed class TimerTests : IDisposable
     }
 
     [Fact]
-    public void Timer_at_a_date_fires_within_milliseconds_after_it()
+    public void Wall_clock_timer_fires_within_milliseconds_after_its_time()
     {
         Propose(new(Add: 1, On: Noon + 5 * Second + TimeSpan.FromTicks(1)));
 
@@ -138,7 +138,7 @@ public sealed class TimerTests : IDisposable
     [InlineData(5)]
     [InlineData(7_200)]
     [InlineData(-7_200)]
-    public void Leader_whose_clock_jumps_fires_a_date_at_the_true_time(int seconds)
+    public void Leader_whose_clock_jumps_fires_a_wall_clock_timer_at_the_true_time(int seconds)
     {
         Propose(new(Add: 1, On: Noon + 8 * Second));
 
@@ -151,7 +151,7 @@ public sealed class TimerTests : IDisposable
     }
 
     [Fact]
-    public void Date_waits_with_an_alarm_while_no_majority_of_clocks_has_agreed()
+    public void Wall_clock_timer_waits_with_an_alarm_while_no_majority_of_clocks_has_agreed()
     {
         Propose(new(Add: 1, On: Noon + 3 * Second));
         foreach (var node in cluster.Nodes) cluster.SetWallClockOffset(node, TimeSpan.FromHours(node.Value));

@@ -3,7 +3,7 @@ using System.Reactive.Concurrency;
 
 namespace RxRaft.Tests;
 
-/// <summary>Two right clocks of three give every command the true date. In virtual time.</summary>
+/// <summary>Two right clocks of three give every command the true time. In virtual time.</summary>
 public sealed class WallClockTests : IDisposable
 {
     private static readonly DateTimeOffset Noon = new(2030, 1, 1, 12, 0, 0, TimeSpan.Zero);
@@ -23,25 +23,25 @@ public sealed class WallClockTests : IDisposable
     [InlineData(5)]
     [InlineData(7_200)]
     [InlineData(-7_200)]
-    public void Every_command_has_the_true_date_when_the_clock_of_the_leader_jumps(int seconds)
+    public void Every_command_has_the_true_time_when_the_clock_of_the_leader_jumps(int seconds)
     {
         cluster.Start().RunFor(Second);
 
         cluster.SetWallClockOffset(Leader, seconds * Second);
 
-        while (cluster.Now < 8 * Second) AssertTrueDate(Leader);
+        while (cluster.Now < 8 * Second) AssertTrueWallClock(Leader);
     }
 
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void First_command_after_a_start_has_the_true_date_whichever_clock_is_wrong(ulong wrong)
+    public void First_command_after_a_start_has_the_true_time_whichever_clock_is_wrong(ulong wrong)
     {
         cluster.SetWallClockOffset(new(wrong), TimeSpan.FromHours(-2));
         cluster.Start();
 
-        AssertTrueDate(new(wrong));
+        AssertTrueWallClock(new(wrong));
     }
 
     [Fact]
@@ -56,7 +56,7 @@ public sealed class WallClockTests : IDisposable
 
         cluster.Schedule(0.1 * Second, () => cluster.Restart(new(3)));
 
-        AssertTrueDate(Leader);
+        AssertTrueWallClock(Leader);
     }
 
     [Fact]
@@ -68,13 +68,13 @@ public sealed class WallClockTests : IDisposable
         cluster.RunFor(6 * Second);
 
         cluster.Crash(Leader);
-        AssertTrueDate(wrong);
+        AssertTrueWallClock(wrong);
         cluster.RunFor(60 * Second);
         _ = cluster[Leader].Operators.TryTransferLeadership(wrong);
         cluster.RunFor(Second);
 
         Assert.Equal(wrong, Leader);
-        AssertTrueDate(wrong);
+        AssertTrueWallClock(wrong);
     }
 
     [Theory]
@@ -96,7 +96,7 @@ public sealed class WallClockTests : IDisposable
     }
 
     [Fact]
-    public void Date_follows_when_all_clocks_are_corrected()
+    public void Time_follows_when_all_clocks_are_corrected()
     {
         foreach (var node in cluster.Nodes) cluster.SetWallClockOffset(node, TimeSpan.FromHours(2));
         cluster.Start().RunFor(Second);
@@ -104,11 +104,11 @@ public sealed class WallClockTests : IDisposable
         foreach (var node in cluster.Nodes) cluster.SetWallClockOffset(node, TimeSpan.Zero);
         cluster.RunFor(2 * Second);
 
-        AssertTrueDate(Leader);
+        AssertTrueWallClock(Leader);
     }
 
     [Fact]
-    public void Two_clocks_that_have_never_agreed_give_the_earlier_date_and_alarms()
+    public void Two_clocks_that_have_never_agreed_give_the_earlier_time_and_alarms()
     {
         cluster.Start().RunFor(Second);
         foreach (var node in cluster.Nodes) cluster.Crash(node);
@@ -117,12 +117,12 @@ public sealed class WallClockTests : IDisposable
         cluster.Restart(new(1));
         cluster.Restart(new(2));
 
-        AssertTrueDate(new(1));
+        AssertTrueWallClock(new(1));
         Assert.Equal(2, cluster.RunningNodes.Count(HasAlarm));
     }
 
     [Fact]
-    public void Clock_that_gains_slowly_does_not_drag_the_date_along_while_a_right_one_is_down()
+    public void Clock_that_gains_slowly_does_not_drag_the_time_along_while_a_right_one_is_down()
     {
         cluster.Start().RunFor(Second);
         cluster.Crash(Follower);
@@ -133,7 +133,7 @@ public sealed class WallClockTests : IDisposable
             cluster.RunFor(Second);
         }
 
-        AssertTrueDate(Leader, toleranceSeconds: 2.2);
+        AssertTrueWallClock(Leader, toleranceSeconds: 2.2);
     }
 
     [Fact]
@@ -151,29 +151,29 @@ public sealed class WallClockTests : IDisposable
         cluster.RunFor(Second);
 
         Assert.Equal(right, Leader);
-        AssertTrueDate(right);
+        AssertTrueWallClock(right);
     }
 
     [Fact]
-    public void Date_is_true_two_seconds_after_all_machines_have_slept()
+    public void Time_is_true_two_seconds_after_all_machines_have_slept()
     {
         cluster.Start().RunFor(Second);
 
         foreach (var node in cluster.Nodes) cluster.Suspend(node, 3_600 * Second, stopsClock: true);
         cluster.RunFor(3_602 * Second);
 
-        AssertTrueDate(Leader);
+        AssertTrueWallClock(Leader);
     }
 
     private bool HasAlarm(NodeId node) => cluster[node].Status.Alarms.Any(alarm => alarm.Kind == AlarmKind.WallClockDisagrees);
 
-    private void AssertTrueDate(NodeId node, double toleranceSeconds = 0.2)
+    private void AssertTrueWallClock(NodeId node, double toleranceSeconds = 0.2)
     {
         var before = Noon + cluster.Now;
-        var date = cluster.Await(cluster.GetNode<int, int, DateTimeOffset>(node).ProposeAsync(0), 5 * Second);
+        var time = cluster.Await(cluster.GetNode<int, int, DateTimeOffset>(node).ProposeAsync(0), 5 * Second);
 
         // A reading of another clock includes the delay of a message.
-        Assert.InRange(date, before - toleranceSeconds * Second, Noon + cluster.Now + toleranceSeconds * Second);
+        Assert.InRange(time, before - toleranceSeconds * Second, Noon + cluster.Now + toleranceSeconds * Second);
     }
 
     private sealed class Calendar : JsonStateMachine<int, int, DateTimeOffset>

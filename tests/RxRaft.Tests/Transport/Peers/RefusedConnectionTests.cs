@@ -16,7 +16,7 @@ public sealed class RefusedConnectionTests
     private static readonly TimeSpan Never = TimeSpan.FromHours(1);
     private static readonly TcpTransportOptions Eager = CreateOptions(S1) with { KeepAliveInterval = TimeSpan.FromMilliseconds(5) };
 
-    /// <summary>Every pause before an attempt to connect is endless.</summary>
+    /// <summary>Every backoff before an attempt to connect is endless.</summary>
     private static readonly TcpTransportOptions WithoutTimers = CreateOptions(S1) with
     {
         KeepAliveInterval = Never,
@@ -31,7 +31,7 @@ public sealed class RefusedConnectionTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Lost_peer_is_reported_without_a_pause(bool useTls)
+    public async Task Lost_peer_is_reported_without_a_backoff(bool useTls)
     {
         await using var node = Start(WithoutTimers with { Tls = useTls ? TestCertificates.CreateTlsOptions(S1) : null });
         var options = CreateOptions(S2, FreePorts.GetEndPoint().Port);
@@ -48,7 +48,7 @@ public sealed class RefusedConnectionTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Lost_peer_whose_port_closes_last_is_reported_without_a_pause(bool useTls)
+    public void Lost_peer_whose_port_closes_last_is_reported_without_a_backoff(bool useTls)
     {
         var (peer, node) = (network.StartPeer(useTls: useTls), StartVirtualNode(useTls));
         network.RunUntilConnected(node, S2);

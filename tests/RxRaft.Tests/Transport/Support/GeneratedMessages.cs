@@ -34,7 +34,7 @@ internal static class GeneratedMessages
             new NodeInfo(new(numbers[0]), new(numbers[1]), numbers[2], numbers[3], level, configured, usesOther ? other : configured)
             {
                 Parts = level == 9 ? [] : [new(level < 6 ? PartLevel.Main : "locks", level / 2, level - 1) { IsRequested = usesOther }],
-                UpgradeTrial = (UpgradeTrialResult)(level % 3),
+                UpgradeDryRun = (UpgradeDryRunResult)(level % 3),
                 FeatureLevelLimit = usesOther ? level : null,
                 ServesLeaseReads = level % 2 == 0,
                 LeaderPriority = level - 2,
@@ -51,7 +51,7 @@ internal static class GeneratedMessages
                 Pauses = (ClusterPauses)(removed.Count % 4),
                 RestoreIndex = new((ulong)removed.Count),
                 RestoreTerm  = new(2 * (ulong)removed.Count),
-                IsCopy       = removed.Count == 1,
+                IsClone      = removed.Count == 1,
                 AddressChanges = NodeMap.From(toSeq(removed).Map(id => (id, new AddressChange($"{id}:1", id.Value % 2 == 0 ? "" : "a:2")))),
             }));
 

@@ -1,6 +1,6 @@
 namespace RxRaft.Tests;
 
-/// <summary>The real date plus a number of days.</summary>
+/// <summary>The real wall clock plus a number of days.</summary>
 internal sealed class ShiftedClock : TimeProvider
 {
     public double Days { get; set; }

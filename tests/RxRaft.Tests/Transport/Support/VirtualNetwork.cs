@@ -49,7 +49,7 @@ internal sealed class VirtualNetwork
         return TestTransport.Start(options with { Network = process });
     }
 
-    /// <summary>Starts S2. It accepts S1, but does not connect to it, which would end the pauses of S1.</summary>
+    /// <summary>Starts S2. It accepts S1, but does not connect to it, which would end the backoffs of S1.</summary>
     public TestTransport StartPeer(IPAddress? host = null, bool useTls = false)
     {
         var peer = Start(GetOptions(S2) with { Listen = new(host ?? GetAddress(S2).Address, Port) }, useTls);

@@ -53,7 +53,7 @@ public sealed class ConnectionListenerTests
     }
 
     [Fact]
-    public void Stalled_handshakes_lose_their_places_to_connections_that_arrive_steadily()
+    public void Stalled_handshakes_lose_their_slots_to_connections_that_arrive_steadily()
     {
         var node = StartNode();
         while (network.Now < 1_000)

@@ -36,9 +36,9 @@ public sealed class ClientCallTests
         var moved = client.Remote.ReadStateAsync();
         world.Run(world.Draw(700, 1_200));
         nodes[1].Announce(2, 2);
-        world.Check(nodes[1].Requests is [{ Read: not null }], "A new route ends a pause");
+        world.Check(nodes[1].Requests is [{ Read: not null }], "A new route ends a backoff");
         nodes[1].Send(new() { Retry = "" });
-        world.Await(() => nodes[1].Requests.Count == 2, 25, "On a young route, a pause is short");
+        world.Await(() => nodes[1].Requests.Count == 2, 25, "On a young route, a backoff is short");
         _ = client.Remote.ReadStaleAsync(Counter.Divided, new(1));
         client.Remote.ProposeInOrder(Observable.Return(new Padded(1))).Record();
         world.Run(20);
@@ -73,7 +73,7 @@ public sealed class ClientCallTests
         var pausing = client.Remote.ReadStateAsync(impatience.Token);
         world.Run(world.Draw(700, 900));
         impatience.Cancel();
-        world.Await(() => pausing.IsCanceled, 0.5, "Cancellation ends a pause at once");
+        world.Await(() => pausing.IsCanceled, 0.5, "Cancellation ends a backoff at once");
         var lonely = client.Propose();
         world.Await(() => lonely.IsFaulted, timeout - 1, timeout + 5, "A request without a connection ends at RequestTimeout");
         world.Check(lonely.GetError()!.Message.Contains("10.0.0.7"), "A timeout names its cause");

@@ -102,7 +102,7 @@ public sealed class ClientFeedTests
         world.Check(feed.Items.Count == 0, "There is no reset without a leader");
         world.CheckRange(nodes[2].Requests.Count - 2, 10, 21, "Rounds back off");
         nodes[0].Announce(1, 1);
-        world.Await(() => feed.Items.Count == 1, 4 * world.Plan.RoundTrip, "A new route ends a pause");
+        world.Await(() => feed.Items.Count == 1, 4 * world.Plan.RoundTrip, "A new route ends a backoff");
         nodes[0].Answer = _ => CreateReset(ResetCause.Start);
         feed = client.Remote.ObserveChanges(allowReset: false).Record();
         world.Run(50);

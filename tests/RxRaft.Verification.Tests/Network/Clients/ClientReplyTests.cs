@@ -37,7 +37,7 @@ public sealed class ClientReplyTests
 
         foreach (var reply in new Reply[] { new() { Retry = "why" }, new() { Unknown = "why" } })
         {
-            // The deadline comes in the pause after the reply.
+            // The deadline comes in the backoff after the reply.
             node.Answer = _ => null;
             var call = remote.ReadStateAsync();
             world.Run(298 - world.Plan.Latency);
@@ -67,7 +67,7 @@ public sealed class ClientReplyTests
     });
 
     [Fact]
-    public void Repeated_request_keeps_its_deadline_and_doubles_its_pauses() => Script.Play(world =>
+    public void Repeated_request_keeps_its_deadline_and_doubles_its_backoffs() => Script.Play(world =>
     {
         var (client, nodes) = ScriptedNode.StartGroup(world, timeout: 300);
         var older = client.Remote.ReadStateAsync();
@@ -79,7 +79,7 @@ public sealed class ClientReplyTests
         world.Await(older.HasTimedOut, left - 1, left + 3, "A repeated request keeps its deadline");
         world.Await(younger.HasTimedOut, 297 - left, 303 - left, "A request ends at RequestTimeout");
 
-        // The first deadline passes while the second request pauses, which then returns behind the third one.
+        // The first deadline passes while the second request backs off, which then returns behind the third one.
         _ = client.Remote.ReadStateAsync();
         world.Run(100);
         older = client.Remote.ReadStateAsync();
@@ -88,20 +88,20 @@ public sealed class ClientReplyTests
         nodes[0].Send(new() { Retry = "" });
         world.Await(older.HasTimedOut, 95, 103, "A repeated request keeps its deadline");
 
-        // This route is old, so it does not shorten the pauses.
+        // This route is old, so it does not shorten the backoffs.
         nodes[0].Answer = _ => new() { Retry = "" };
-        CheckPauses(() => client.Remote.ReadStateAsync());
+        CheckBackoffs(() => client.Remote.ReadStateAsync());
         world.Run(300);
-        CheckPauses(() => client.Remote.States.Record());
+        CheckBackoffs(() => client.Remote.States.Record());
 
-        void CheckPauses(Action start)
+        void CheckBackoffs(Action start)
         {
             var (requests, trip) = (nodes[0].Requests, 2 * world.Plan.Latency);
             requests.Clear();
             start();
             world.Await(() => requests.Count == 1, 10, "A request is sent at once");
-            for (var (count, pause) = (2, 10); count < 6; (count, pause) = (count + 1, 2 * pause))
-                world.Await(() => requests.Count == count, trip + pause / 2, trip + pause + 0.1, "Pauses double from 10 ms");
+            for (var (count, backoff) = (2, 10); count < 6; (count, backoff) = (count + 1, 2 * backoff))
+                world.Await(() => requests.Count == count, trip + backoff / 2, trip + backoff + 0.1, "Backoffs double from 10 ms");
         }
     });
 
@@ -169,7 +169,7 @@ public sealed class ClientReplyTests
         world.Check(nodes[0].Cancelled.Count == 1, "A full link keeps its subscription");
         for (var i = 0; i < 2; i++) nodes[0].Send(FeedReplies.CreateMark(9));
         nodes[0].Send(ScriptedNode.CreateRefusal(RejectionCause.QueryFailed));
-        world.Check(nodes[0].Cancelled.Count == 2, "A failed feed frees its place at once");
+        world.Check(nodes[0].Cancelled.Count == 2, "A failed feed frees its slot at once");
         Read();
         cancellation.Cancel();
         var last = items.MoveNextAsync().AsTask();

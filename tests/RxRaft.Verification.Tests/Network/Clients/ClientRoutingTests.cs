@@ -112,7 +112,7 @@ public sealed class ClientRoutingTests
         System.Array.ForEach(nodes, node => node.IsMute = true);
         nodes[0].Announce(1, 1);
         var latest = world.Now + 3.25 * plan.Silence;
-        world.Await(() => lonely.Node == 0, 1.25 * plan.Silence, "An only connection never rests");
+        world.Await(() => lonely.Node == 0, 1.25 * plan.Silence, "An only connection is never idle");
         world.Await(() => client.Node != 1, latest - world.Now, "An idle client leaves a silent leader");
         world.Await(() => client.Node == 0, 1.25 * plan.Silence + 1, "Without the leader, all other nodes are checked together");
     });

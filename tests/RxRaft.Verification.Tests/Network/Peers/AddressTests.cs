@@ -89,7 +89,7 @@ public sealed class AddressTests
     });
 
     [Fact]
-    public void Visitor_keeps_its_place_for_a_time_and_then_the_oldest_gives_way() => Script.Play(world =>
+    public void Visitor_keeps_its_slot_for_a_time_and_then_the_oldest_gives_way() => Script.Play(world =>
     {
         world.Options = world.Options with { KeepAliveInterval = TimeSpan.FromSeconds(2) };
         var (a, host, grace) = (new Peer(world, 1, [3, 4]), new Host(world, 9), world.Plan.Unresponsive);
@@ -101,8 +101,8 @@ public sealed class AddressTests
 
         var visitors = Enumerable.Range(10, 16).Select(Visit).ToList();
         world.Run(grace - 16 * 30 - 40);
-        world.Check(Visit(30).IsRejected(Cause.UnknownNode) && Visit(25).IsWelcomed, "A visitor keeps its place for a time");
-        world.Check(Visit(24).IsWelcomed && !visitors[0].HasEnded, "A visitor that returns takes no further place");
+        world.Check(Visit(30).IsRejected(Cause.UnknownNode) && Visit(25).IsWelcomed, "A visitor keeps its slot for a time");
+        world.Check(Visit(24).IsWelcomed && !visitors[0].HasEnded, "A visitor that returns takes no further slot");
         world.Check(Visit(31).IsWelcomed && visitors[0].HasEnded, "The oldest visitor gives way");
         world.Check(Visit(32).IsWelcomed && visitors[1].HasEnded, "The oldest visitor gives way");
 

@@ -7,13 +7,13 @@ namespace RxRaft.Verification.Network;
 public sealed class ChangingPeerTests
 {
     [Fact]
-    public void Sixteen_visitors_have_a_place_and_are_forgotten_after_they_leave() => Script.Play(world =>
+    public void Sixteen_visitors_have_a_slot_and_are_forgotten_after_they_leave() => Script.Play(world =>
     {
         world.Options = world.Options with { KeepAliveInterval = TimeSpan.FromSeconds(1) };
         var (a, host, plan) = (new Peer(world, 1, [2]), new Host(world, 9), world.Plan);
         var visitors = Enumerable.Range(10, 16).Select(Visit).ToList();
         world.Check(visitors.All(line => line.IsWelcomed) && Visit(30).IsRejected(Cause.UnknownNode), "There are 16 temporary peers");
-        world.Check(Visit(2).IsWelcomed, "A configured peer always has a place");
+        world.Check(Visit(2).IsWelcomed, "A configured peer always has a slot");
         world.Run(plan.Unresponsive + 1_000);
         world.Check(Visit(31).IsWelcomed && visitors.Single(line => line.HasEnded) == visitors[0], "The oldest visitor gives way");
         visitors[1].Socket.Dispose();

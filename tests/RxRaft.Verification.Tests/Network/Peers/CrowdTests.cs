@@ -3,7 +3,7 @@ using Cause = RxRaft.Transport.ConnectionRejectionReason;
 
 namespace RxRaft.Verification.Network;
 
-/// <summary>More connections than a transport has places for.</summary>
+/// <summary>More connections than a transport has slots for.</summary>
 public sealed class CrowdTests
 {
     [Fact]
@@ -31,13 +31,13 @@ public sealed class CrowdTests
     });
 
     [Fact]
-    public void Free_place_goes_to_the_host_with_the_fewest_handshakes() => Script.Play(world =>
+    public void Free_slot_goes_to_the_host_with_the_fewest_handshakes() => Script.Play(world =>
     {
-        var (places, plan) = (world.Draw(2, 5), world.Plan);
-        world.Options = world.Options with { MaxConcurrentHandshakes = places };
+        var (slots, plan) = (world.Draw(2, 5), world.Plan);
+        world.Options = world.Options with { MaxConcurrentHandshakes = slots };
         var (a, greedy, modest) = (new Peer(world, 1, [8, 9]), new Host(world, 8), new Host(world, 9));
         var silent = new Line(modest, a);
-        var running = Enumerable.Range(0, places).Select(_ => Begin(greedy)).ToList();
+        var running = Enumerable.Range(0, slots).Select(_ => Begin(greedy)).ToList();
         var (fair, older, newer) = (Begin(modest), Begin(greedy), Begin(greedy));
         world.Check(running.All(line => line.IsWelcomed) && !fair.IsWelcomed, "MaxConcurrentHandshakes holds");
         running[0].Socket.Dispose();
@@ -76,7 +76,7 @@ public sealed class CrowdTests
     });
 
     [Fact]
-    public void Closed_handshake_keeps_its_place_while_its_check_runs() => Script.Play(world =>
+    public void Closed_handshake_keeps_its_slot_while_its_check_runs() => Script.Play(world =>
     {
         world.UsesTls = true;
         world.Options = world.Options with { MaxConcurrentHandshakes = 1 };
@@ -86,7 +86,7 @@ public sealed class CrowdTests
         new Line(other, a).Send(record);
         world.Run(50);
         var next = new Line(other, a).Send(record);
-        world.Await(() => next.Socket.BytesReceived > 0, check - 50, check, "A closed handshake keeps its place while its check runs");
+        world.Await(() => next.Socket.BytesReceived > 0, check - 50, check, "A closed handshake keeps its slot while its check runs");
         world.Check(a.CountRejected(Cause.TooManyHandshakes) == 1, "A rejection is counted once");
     });
 }

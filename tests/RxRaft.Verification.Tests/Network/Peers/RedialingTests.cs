@@ -68,7 +68,7 @@ public sealed class RedialingTests
         var (a, b, plan) = (new Peer(world, 1, [2]), new Peer(world, 2, [1]), world.Plan);
         a.Process.IsExhausted = true;
         world.Run(800);
-        world.CheckRange(a.CountEvents<TransportEvent.OperationFailed>() - 800 / plan.MinDelay, -1, 1, "A failed accept pauses");
+        world.CheckRange(a.CountEvents<TransportEvent.OperationFailed>() - 800 / plan.MinDelay, -1, 1, "A failed accept backs off");
         world.CheckRange(a.Attempts.Count - 800 / plan.KeepAlive, -1, 1, "An unreachable peer is dialed in each interval");
         world.Check(b.Attempts.Count == 1, "A first handshake, which is not tentative, runs alone");
         a.Process.IsExhausted = false;

@@ -41,7 +41,7 @@ public sealed class ServedRequestTests
         }
 
         world.Check(server is { Process.LoopCount: 1, Transport.Clients.Count: 0, SocketCount: 0 }, "Clients that leave free all");
-        world.Check(new ScriptedClient(server).Statuses.Count == 1, "A free place is used again");
+        world.Check(new ScriptedClient(server).Statuses.Count == 1, "A free connection slot is used again");
     });
 
     [Fact]

@@ -33,7 +33,7 @@ public sealed class ServedSubscriptionTests
         world.Await(() => values[^1].Value.Value_ == Counter.Encode(43), 30, "The last value is not skipped");
         world.CheckRange(runs, 10, 50, "Values in quick succession are skipped");
         client.Send(new Request { Id = wrong[0].Id, Observe = new() });
-        world.Await(() => wrong is [_, { Value: not null }], 50, "An observation that has ended frees its place");
+        world.Await(() => wrong is [_, { Value: not null }], 50, "An observation that has ended frees its slot");
         if (world.Pick(false, true)) client.Line.Socket.Dispose();
         else client.Send(new Request { Id = request.Id, Cancel = new() });
         world.Run(50);

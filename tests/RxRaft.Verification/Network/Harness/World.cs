@@ -27,7 +27,7 @@ internal sealed class World
     private long lastNumber;
 
     // A connection catches every exception, and the reconnection would hide it.
-    static World() => AppDomain.CurrentDomain.FirstChanceException += (_, thrown) => current?.Judge(thrown.Exception);
+    static World() => AppDomain.CurrentDomain.FirstChanceException += (_, thrown) => current?.CheckException(thrown.Exception);
 
     /// <remarks>The name of the scenario is mixed into the seed, so that scenarios with the same seeds get different plans.</remarks>
     public World(string scenario, ulong seed, TextWriter? trace)
@@ -174,7 +174,7 @@ internal sealed class World
         if (Failure is not null) throw new InvalidOperationException(Failure);
     }
 
-    private void Judge(Exception thrown)
+    private void CheckException(Exception thrown)
     {
         var isUsual = thrown is IOException or SocketException or ConnectionRejectedException or RaftRequestException
             or OperationCanceledException or ObjectDisposedException or CommandStreamException;

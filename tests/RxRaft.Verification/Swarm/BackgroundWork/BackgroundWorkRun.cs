@@ -97,10 +97,10 @@ internal sealed class BackgroundWorkRun
     {
         using var cluster = CreateCluster(plan.Options with { Origin = ClusterOrigin.Blank, NewMembers = [] });
         if (plan.Faults.Upgrades) cluster.Nodes.Iter(cluster.Upgrade);
-        var (node, isCopy) = (Choose(cluster), random.NextBool(0.5));
-        var restored = NewCluster.Create(backup.State.Log, backup.State.CurrentTerm, node, scheduler.Now, isCopy, random.NextUInt64);
+        var (node, isClone) = (Choose(cluster), random.NextBool(0.5));
+        var restored = NewCluster.Create(backup.State.Log, backup.State.CurrentTerm, node, scheduler.Now, isClone, random.NextUInt64);
         cluster.RestoreStorage(node, backup with { State = restored });
-        outbox.MustBePaused = isCopy;
+        outbox.MustBePaused = isClone;
         using var check = cluster.Events.Subscribe(RequireMajorityForService);
 
         // The other nodes join meanwhile. Their disks are not attacked: at first, one node has the only copy.
@@ -110,12 +110,12 @@ internal sealed class BackgroundWorkRun
         faults.Inject(plan.FaultCount / 2);
         faults.StopFaults();
         outbox.MustBePaused = false;
-        for (var end = cluster.Now + RecoveryTimeout; isCopy && cluster.Now < end; cluster.RunFor(TimeSpan.FromMilliseconds(100)))
+        for (var end = cluster.Now + RecoveryTimeout; isClone && cluster.Now < end; cluster.RunFor(TimeSpan.FromMilliseconds(100)))
         {
             if (cluster.Leader.Case is not NodeId leader) continue;
 
             var state = cluster.GetState(leader);
-            isCopy = state.CommitIndex <= restored.Log.LastIndex || state.CommittedMetadata.IsPaused(ClusterPauses.Outbox);
+            isClone = state.CommitIndex <= restored.Log.LastIndex || state.CommittedMetadata.IsPaused(ClusterPauses.Outbox);
             _ = cluster[leader].Operators.TryEndPause(ClusterPauses.Outbox);
         }
 
@@ -174,8 +174,8 @@ internal sealed class BackgroundWorkRun
         JobCommand command = random.NextInt(8) switch
         {
             0 or 1 => new(JobAction.StartTimer, id, delay.Ticks),
-            2 => new(JobAction.SetDate, id, (scheduler.Now + delay).UtcTicks),
-            3 => new(JobAction.SetDate, id, (scheduler.Now + FarFuture).UtcTicks),
+            2 => new(JobAction.SetWallClockTimer, id, (scheduler.Now + delay).UtcTicks),
+            3 => new(JobAction.SetWallClockTimer, id, (scheduler.Now + FarFuture).UtcTicks),
             4 => new(JobAction.CancelTimer),
             5 => new(JobAction.AddJobs, id),
             _ => new(JobAction.AddJobs, id, Text: random.NextBool(0.5) ? "a" : "b"),
@@ -201,7 +201,8 @@ internal sealed class BackgroundWorkRun
         cluster.Leader.Case is NodeId leader && cluster.GetNode<JobState, JobCommand, bool>(leader).LatestState is var (index, state)
             && index == cluster.GetState(leader).Log.LastIndex ? state : null;
 
-    private bool HasDueTimers(JobState state) => state.Timers.Exists(timer => !timer.IsDate || timer.Due < (start + FarFuture).UtcTicks);
+    private bool HasDueTimers(JobState state) =>
+        state.Timers.Exists(timer => !timer.IsWallClock || timer.Due < (start + FarFuture).UtcTicks);
 
     private NodeId Choose(SimulatedCluster cluster) => cluster.Nodes[random.NextInt(cluster.Nodes.Count)];
 

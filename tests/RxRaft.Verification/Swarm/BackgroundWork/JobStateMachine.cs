@@ -6,18 +6,18 @@ namespace RxRaft.Verification;
 /// <summary>A timer. When it fires, it adds an item to the outbox.</summary>
 /// <param name="Id">That of the command that has set it.</param>
 /// <param name="Due">In ticks of the elapsed time, or of the wall clock.</param>
-/// <param name="IsDate">Which of the two.</param>
-internal sealed record JobTimer(int Id, long Due, bool IsDate);
+/// <param name="IsWallClock">Which of the two.</param>
+internal sealed record JobTimer(int Id, long Due, bool IsWallClock);
 
 /// <param name="Timers">In the order in which they were set.</param>
 /// <param name="Jobs">The value of each item occurs only once in a run.</param>
 internal sealed record JobState(ImmutableList<JobTimer> Timers, Outbox<int> Jobs);
 
-internal enum JobAction { StartTimer, SetDate, CancelTimer, Fire, AddJobs, RemoveJob }
+internal enum JobAction { StartTimer, SetWallClockTimer, CancelTimer, Fire, AddJobs, RemoveJob }
 
 /// <param name="Action">What to do.</param>
 /// <param name="Id">Unique in a run for a new timer or new jobs; otherwise the timer.</param>
-/// <param name="Ticks">The duration or the date of a new timer.</param>
+/// <param name="Ticks">The duration or the wall-clock time of a new timer.</param>
 /// <param name="Text">The group of new jobs, or the key of the one to remove.</param>
 internal sealed record JobCommand(JobAction Action, int Id = 0, long Ticks = 0, string? Text = null);
 
@@ -33,7 +33,7 @@ internal sealed class JobStateMachine(Action<OutboxItem<int>, OutboxItem<int>?> 
     public override Option<Timer<JobCommand>> GetNextTimer(JobState state) => state.Timers.IsEmpty
         ? None
         : state.Timers
-            .Select(timer => timer.IsDate
+            .Select(timer => timer.IsWallClock
                 ? new Timer<JobCommand>(new DateTimeOffset(timer.Due, TimeSpan.Zero), new(JobAction.Fire, timer.Id))
                 : new Timer<JobCommand>(new TimeSpan(timer.Due), new(JobAction.Fire, timer.Id)))
             .Aggregate((first, second) => first.Or(second));
@@ -45,8 +45,9 @@ internal sealed class JobStateMachine(Action<OutboxItem<int>, OutboxItem<int>?> 
         var hasRoom = timers.Count < MaxTimers;
         return (command.Action switch
         {
-            JobAction.StartTimer when hasRoom => new(timers.Add(new(id, context.ElapsedTime.Ticks + command.Ticks, IsDate: false)), jobs),
-            JobAction.SetDate when hasRoom => new(timers.Add(new(id, command.Ticks, IsDate: true)), jobs),
+            JobAction.StartTimer when hasRoom =>
+                new(timers.Add(new(id, context.ElapsedTime.Ticks + command.Ticks, IsWallClock: false)), jobs),
+            JobAction.SetWallClockTimer when hasRoom => new(timers.Add(new(id, command.Ticks, IsWallClock: true)), jobs),
             JobAction.CancelTimer when !timers.IsEmpty => new(timers.RemoveAt(0), jobs),
             JobAction.Fire when timers.Find(timer => timer.Id == id) is { } timer => new(timers.Remove(timer), Add(jobs, id, context)),
             JobAction.AddJobs when jobs.Items.Count < MaxJobs =>

@@ -28,7 +28,7 @@ internal sealed class OutboxCheck(SeededRandom random, Action<string> fail)
     private readonly System.Collections.Generic.HashSet<string> done = [];
     private readonly Dictionary<string, OutboxKey> latestOfGroups = [];
 
-    /// <summary>Whether the cluster is a copy whose outbox no operator has tried to start.</summary>
+    /// <summary>Whether the cluster is a clone whose outbox no operator has tried to start.</summary>
     public bool MustBePaused { get; set; }
 
     /// <summary>Whether a call may suspend its machine. Waiting attempts then get a thread before the lease's timer fires.</summary>
@@ -96,7 +96,7 @@ internal sealed class OutboxCheck(SeededRandom random, Action<string> fail)
             && state.LeaseEnd.Exists(end => cluster.GetRemainingTime(node.Id, end) > TimeSpan.Zero);
         return !hasLease ? "without the lease"
             : node.LatestState.Index < ((Role.Leader)state.Role).TermStartIndex ? "before it had applied an entry of that term"
-            : MustBePaused ? "in a copy that no operator had started"
+            : MustBePaused ? "in a clone that no operator had started"
             : null;
     }
 

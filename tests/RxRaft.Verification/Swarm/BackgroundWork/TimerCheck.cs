@@ -17,9 +17,9 @@ internal sealed class TimerCheck(
     public const string Property = "Timers";
 
     /// <summary>Clocks agree within 2 s, plus the time that a reading takes, plus their drift until the next reading.</summary>
-    private static readonly TimeSpan DateTolerance = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan WallClockTolerance = TimeSpan.FromSeconds(10);
 
-    private readonly Dictionary<int, (DateTimeOffset Earliest, bool IsDate)> timers = [];
+    private readonly Dictionary<int, (DateTimeOffset Earliest, bool IsWallClock)> timers = [];
     private readonly Dictionary<NodeId, (RaftNode Node, Input.TimersDue Input)> heldBack = [];
 
     /// <summary>Whether inputs are held back, while the leadership moves to another node and back.</summary>
@@ -35,8 +35,8 @@ internal sealed class TimerCheck(
     {
         if (command.Action is JobAction.StartTimer)
             timers[command.Id] = (getTrueTime() + new TimeSpan(command.Ticks) / maxClockRate, false);
-        if (command.Action is JobAction.SetDate)
-            timers[command.Id] = (new DateTimeOffset(command.Ticks, TimeSpan.Zero) - DateTolerance, true);
+        if (command.Action is JobAction.SetWallClockTimer)
+            timers[command.Id] = (new DateTimeOffset(command.Ticks, TimeSpan.Zero) - WallClockTolerance, true);
     }
 
     public Func<NodeState, Input, Transition> Wrap(Func<NodeState, Input, Transition> step, Func<SimulatedCluster> getCluster) =>
@@ -84,10 +84,10 @@ internal sealed class TimerCheck(
         {
             FiredCount++;
             var id = commands.Deserialize(((Payload.Command)proposal.Payload).Bytes).Id;
-            var (earliest, isDate) = timers[id];
+            var (earliest, isWallClock) = timers[id];
 
             // A single voter has no clock to compare its own with.
-            if (getTrueTime() < earliest && !(isDate && before.IsQuorumAlone))
+            if (getTrueTime() < earliest && !(isWallClock && before.IsQuorumAlone))
                 fail($"{before.Self} fired the timer {id} early, by {earliest - getTrueTime()}");
         }
 

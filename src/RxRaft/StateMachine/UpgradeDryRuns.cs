@@ -20,9 +20,9 @@ internal sealed record StateUpgrade(string Part, int Level, Func<bool> Run)
 /// <param name="timers">Ends the pauses.</param>
 /// <param name="now">The node's clock.</param>
 /// <param name="report">Submits an input to the node.</param>
-internal sealed class UpgradeTrials(IScheduler background, IScheduler timers, Func<MonotonicTime> now, Action<Input> report) : IDisposable
+internal sealed class UpgradeDryRuns(IScheduler background, IScheduler timers, Func<MonotonicTime> now, Action<Input> report) : IDisposable
 {
-    /// <summary>A level may be held for days. Meanwhile, the trials take at most 5 % of one core.</summary>
+    /// <summary>A level may be held for days. Meanwhile, the dry runs take at most 5 % of one core.</summary>
     private const int PauseFactor = 19;
 
     private static readonly TimeSpan MinPause = TimeSpan.FromSeconds(2), MinTimeout = TimeSpan.FromMinutes(1);
@@ -34,7 +34,7 @@ internal sealed class UpgradeTrials(IScheduler background, IScheduler timers, Fu
     private TimeSpan lastDuration;
     private bool isRunning, isUrgent;
 
-    /// <summary>Replaces the states that wait for a trial.</summary>
+    /// <summary>Replaces the states that wait for a dry run.</summary>
     /// <param name="skipsPause">Whether the leader may be waiting for the result.</param>
     public void Enqueue(LogIndex index, StateUpgrade[] upgrades, bool skipsPause)
     {

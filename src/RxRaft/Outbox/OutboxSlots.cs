@@ -16,28 +16,28 @@ internal readonly record struct OutboxLane(string? Receiver, bool IsForRetries, 
         receiver is null ? new(null, failures > 0, hasFailedSlowly) : new(receiver, IsForRetries: false, IsForSlowFailures: false);
 }
 
-/// <summary>Shares the places for attempts between the lanes of an outbox. Immutable; each operation takes logarithmic time.</summary>
+/// <summary>Shares the slots for attempts between the lanes of an outbox. Immutable; each operation takes logarithmic time.</summary>
 /// <remarks>
-/// A free place goes to the lane that has the fewest, and not to one that has more places than are free. So lanes whose attempts hang
+/// A free slot goes to the lane that has the fewest, and not to one that has more slots than are free. So lanes whose attempts hang
 /// leave room for others (Choudhury and Hahne, "Dynamic queue length thresholds for shared-memory packet switches", 1998). That room
-/// shrinks with their number, so lanes whose last attempt has failed slowly get no place while they have half of all places together.
+/// shrinks with their number, so lanes whose last attempt has failed slowly get no slot while they have half of all slots together.
 /// </remarks>
-internal sealed record OutboxPlaces(int Count, int LaneLimit)
+internal sealed record OutboxSlots(int Count, int LaneLimit)
 {
     private int FreeCount { get; init; } = Count;
 
-    /// <summary>The number of places that hanging lanes have.</summary>
+    /// <summary>The number of slots that hanging lanes have.</summary>
     private int HangingCount { get; init; }
 
     private ImmutableDictionary<OutboxLane, LaneState> Lanes { get; init; } = ImmutableDictionary<OutboxLane, LaneState>.Empty;
 
-    /// <summary>The first ticket of each lane that is below its limit and does not hang, with the number of the lane's places.</summary>
+    /// <summary>The first ticket of each lane that is below its limit and does not hang, with the number of the lane's slots.</summary>
     private ImmutableSortedSet<(int Taken, OutboxTicket Ticket)> Candidates { get; init; } = [];
 
     /// <summary>The same for the lanes that hang.</summary>
     private ImmutableSortedSet<(int Taken, OutboxTicket Ticket)> HangingCandidates { get; init; } = [];
 
-    /// <summary>Returns the key of the item that gets a place now.</summary>
+    /// <summary>Returns the key of the item that gets a slot now.</summary>
     public Option<string> FindNext()
     {
         var admitsHanging = !HangingCandidates.IsEmpty && HangingCount < Math.Max(1, Count / 2);
@@ -46,29 +46,29 @@ internal sealed record OutboxPlaces(int Count, int LaneLimit)
     }
 
     /// <remarks>An idle lane is forgotten, so the last attempt of its next item tells whether it hangs.</remarks>
-    public OutboxPlaces Enqueue(OutboxLane lane, OutboxTicket ticket, bool hasFailedSlowly) =>
+    public OutboxSlots Enqueue(OutboxLane lane, OutboxTicket ticket, bool hasFailedSlowly) =>
         Change(lane, old => old with { Queue = old.Queue.Add(ticket), Hangs = old.IsIdle ? hasFailedSlowly : old.Hangs });
 
     /// <summary>Notes how an attempt has ended. Without a receiver, that says nothing about the other items of its lane.</summary>
-    public OutboxPlaces OnAttemptEnded(OutboxLane lane, bool hasFailedSlowly) =>
+    public OutboxSlots OnAttemptEnded(OutboxLane lane, bool hasFailedSlowly) =>
         lane.Receiver is null || Lanes[lane].Hangs == hasFailedSlowly ? this : Change(lane, old => old with { Hangs = hasFailedSlowly });
 
-    public OutboxPlaces Remove(OutboxLane lane, OutboxTicket ticket) => Change(lane, old => old with { Queue = old.Queue.Remove(ticket) });
+    public OutboxSlots Remove(OutboxLane lane, OutboxTicket ticket) => Change(lane, old => old with { Queue = old.Queue.Remove(ticket) });
 
-    /// <summary>Gives a place to the first ticket of a lane.</summary>
-    public OutboxPlaces Take(OutboxLane lane) =>
+    /// <summary>Gives a slot to the first ticket of a lane.</summary>
+    public OutboxSlots Take(OutboxLane lane) =>
         Change(lane, old => old with { Queue = old.Queue.Remove(old.Queue.Min), Taken = old.Taken + 1 });
 
-    /// <summary>Stops counting one place against the limit of its lane. It remains taken.</summary>
-    public OutboxPlaces Exempt(OutboxLane lane) => Change(lane, old => old with { Exempt = old.Exempt + 1 });
+    /// <summary>Stops counting one slot against the limit of its lane. It remains taken.</summary>
+    public OutboxSlots Exempt(OutboxLane lane) => Change(lane, old => old with { Exempt = old.Exempt + 1 });
 
-    public OutboxPlaces Release(OutboxLane lane, bool isExempt) =>
+    public OutboxSlots Release(OutboxLane lane, bool isExempt) =>
         Change(lane, old => old with { Taken = old.Taken - 1, Exempt = old.Exempt - (isExempt ? 1 : 0) });
 
-    /// <summary>Removes all tickets, in linear time. The places remain taken.</summary>
-    public OutboxPlaces ClearQueues() => Lanes.Keys.Fold(this, (places, lane) => places.Change(lane, old => old with { Queue = [] }));
+    /// <summary>Removes all tickets, in linear time. The slots remain taken.</summary>
+    public OutboxSlots ClearQueues() => Lanes.Keys.Fold(this, (slots, lane) => slots.Change(lane, old => old with { Queue = [] }));
 
-    private OutboxPlaces Change(OutboxLane lane, Func<LaneState, LaneState> change)
+    private OutboxSlots Change(OutboxLane lane, Func<LaneState, LaneState> change)
     {
         var before = Lanes.GetValueOrDefault(lane, LaneState.Empty);
         var after = change(before);

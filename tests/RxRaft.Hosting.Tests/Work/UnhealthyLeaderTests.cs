@@ -9,9 +9,9 @@ using RxRaft.Testing;
 namespace RxRaft.Hosting.Work;
 
 /// <summary>Leader work that fails in some processes, such as those that cannot reach the database.</summary>
-public sealed class SickLeaderTests : IDisposable
+public sealed class UnhealthyLeaderTests : IDisposable
 {
-    private readonly System.Collections.Generic.HashSet<NodeId> sick = [];
+    private readonly System.Collections.Generic.HashSet<NodeId> unhealthy = [];
     private readonly List<NodeId> starts = [];
     private SimulatedCluster cluster = null!;
     private NodeId? working;
@@ -22,12 +22,12 @@ public sealed class SickLeaderTests : IDisposable
 
     [Theory]
     [InlineData(1), InlineData(2)]
-    public void Work_reaches_a_healthy_voter_after_15_seconds_for_each_sick_one(int sickCount)
+    public void Work_reaches_a_healthy_voter_after_15_seconds_for_each_unhealthy_one(int unhealthyCount)
     {
         Start();
-        sick.UnionWith(cluster.Nodes.OrderBy(node => node != working).Take(sickCount));
+        unhealthy.UnionWith(cluster.Nodes.OrderBy(node => node != working).Take(unhealthyCount));
 
-        Advance(2 + 15.5 * sickCount);
+        Advance(2 + 15.5 * unhealthyCount);
 
         Assert.Equal(cluster.Leader.Single(), working);
         Assert.Empty(cluster.Nodes.SelectMany(node => cluster[node].Status.Alarms));
@@ -37,7 +37,7 @@ public sealed class SickLeaderTests : IDisposable
     public void Work_that_fails_everywhere_is_tried_at_each_voter_once_and_the_last_keeps_the_alarm()
     {
         Start();
-        sick.UnionWith(cluster.Nodes);
+        unhealthy.UnionWith(cluster.Nodes);
 
         Advance(590);
 
@@ -49,35 +49,35 @@ public sealed class SickLeaderTests : IDisposable
     public void Voter_that_has_recovered_gets_another_try_after_ten_minutes()
     {
         var first = Start();
-        sick.UnionWith(cluster.Nodes);
+        unhealthy.UnionWith(cluster.Nodes);
         Advance(60);
 
-        sick.Remove(first);
+        unhealthy.Remove(first);
         Advance(560);
 
         Assert.Equal(first, working);
     }
 
     [Fact]
-    public void Outage_that_has_ended_does_not_keep_the_work_at_a_leader_that_falls_sick_later()
+    public void Outage_that_has_ended_does_not_keep_the_work_at_a_leader_that_becomes_unhealthy_later()
     {
         Start();
-        sick.UnionWith(cluster.Nodes);
+        unhealthy.UnionWith(cluster.Nodes);
         Advance(60);
-        sick.Clear();
+        unhealthy.Clear();
         Advance(130);
 
-        sick.Add(cluster.Leader.Single());
+        unhealthy.Add(cluster.Leader.Single());
         Advance(17);
 
         Assert.Equal(cluster.Leader.Single(), working);
     }
 
     [Fact]
-    public void Priority_does_not_bring_the_work_back_to_the_sick_voter()
+    public void Priority_does_not_bring_the_work_back_to_the_unhealthy_voter()
     {
         var preferred = Start(node => node.Value == 1 ? 2 : 1);
-        sick.Add(preferred);
+        unhealthy.Add(preferred);
         starts.Clear();
 
         Advance(590);
@@ -103,7 +103,7 @@ public sealed class SickLeaderTests : IDisposable
     private async Task WorkAsync(NodeId node, TimeProvider time, CancellationToken stop)
     {
         starts.Add(node);
-        while (!sick.Contains(node))
+        while (!unhealthy.Contains(node))
         {
             working = node;
             await Task.Delay(TimeSpan.FromSeconds(1), time, stop);

@@ -4,19 +4,19 @@ using Microsoft.Reactive.Testing;
 
 namespace RxRaft.Tests;
 
-public sealed class UpgradeTrialsTests : IDisposable
+public sealed class UpgradeDryRunsTests : IDisposable
 {
     private readonly TestScheduler clock = new(), background = new();
     private readonly List<Input.UpgradeTried> results = [];
-    private readonly UpgradeTrials trials;
+    private readonly UpgradeDryRuns dryRuns;
 
-    public UpgradeTrialsTests() =>
-        trials = new(background, clock, () => new(new TimeSpan(clock.Clock)), input => results.Add((Input.UpgradeTried)input));
+    public UpgradeDryRunsTests() =>
+        dryRuns = new(background, clock, () => new(new TimeSpan(clock.Clock)), input => results.Add((Input.UpgradeTried)input));
 
-    public void Dispose() => trials.Dispose();
+    public void Dispose() => dryRuns.Dispose();
 
     [Fact]
-    public void Slow_trial_is_followed_by_a_long_pause_and_then_only_by_the_latest_state()
+    public void Slow_dry_run_is_followed_by_a_long_pause_and_then_only_by_the_latest_state()
     {
         Enqueue(1);
         CompleteAfter(seconds: 10);
@@ -29,7 +29,7 @@ public sealed class UpgradeTrialsTests : IDisposable
     }
 
     [Fact]
-    public void Trial_for_which_the_leader_waits_has_no_pause()
+    public void Dry_run_for_which_the_leader_waits_has_no_pause()
     {
         Enqueue(1);
         Advance(seconds: 10);
@@ -41,7 +41,7 @@ public sealed class UpgradeTrialsTests : IDisposable
     }
 
     [Fact]
-    public void Trial_that_hangs_fails_once_and_takes_no_second_thread()
+    public void Dry_run_that_hangs_fails_once_and_takes_no_second_thread()
     {
         Enqueue(1);
         Advance(seconds: 61);
@@ -51,7 +51,7 @@ public sealed class UpgradeTrialsTests : IDisposable
         Assert.Equal("UpgradeState of the part 'notes' to level 2 has not returned for 60 s", (string)Assert.Single(results).Problem);
     }
 
-    private void Enqueue(ulong index, bool skipsPause = false) => trials.Enqueue(new(index), [new("notes", 2, () => false)], skipsPause);
+    private void Enqueue(ulong index, bool skipsPause = false) => dryRuns.Enqueue(new(index), [new("notes", 2, () => false)], skipsPause);
 
     private void Advance(int seconds) => clock.AdvanceBy(seconds * TimeSpan.TicksPerSecond);
 

@@ -8,14 +8,14 @@ using static RxRaft.Hosting.Simulation.ServiceCluster;
 
 namespace RxRaft.Hosting.Simulation;
 
-public sealed class DateTests : IDisposable
+public sealed class AdvanceWallClockTests : IDisposable
 {
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);
     private static readonly DateTimeOffset Start = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     private readonly SimulatedCluster cluster;
 
-    public DateTests()
+    public AdvanceWallClockTests()
     {
         var options = SimulatedClusterOptions.Create(3, seed: 1).WithServices((_, services) => services.AddRaft(_ => { }, new Nights()));
         cluster = new(options, new HistoricalScheduler(Start));
@@ -25,7 +25,7 @@ public sealed class DateTests : IDisposable
     public void Dispose() => cluster.Dispose();
 
     [Fact]
-    public void Timer_at_a_date_fires_once_for_each_day_without_an_election_or_an_alarm()
+    public void Wall_clock_timer_fires_once_for_each_day_without_an_election_or_an_alarm()
     {
         var term = cluster[S1].Status.Term;
 
@@ -68,7 +68,7 @@ public sealed class DateTests : IDisposable
     }
 
     [Fact]
-    public void Process_that_starts_later_has_the_new_date()
+    public void Process_that_starts_later_has_the_new_time()
     {
         Skip(Day);
         var client = cluster.AddClient("late", services => services.AddRaftClient(_ => { }));
@@ -77,7 +77,7 @@ public sealed class DateTests : IDisposable
     }
 
     [Fact]
-    public void Services_see_the_wrong_date_of_their_node()
+    public void Services_see_the_wrong_wall_clock_of_their_node()
     {
         cluster.SetWallClockOffset(S2, Day);
 
@@ -85,7 +85,7 @@ public sealed class DateTests : IDisposable
     }
 
     [Fact]
-    public void Date_cannot_go_back() => Assert.Throws<ArgumentOutOfRangeException>(() => cluster.AdvanceDate(-Second));
+    public void Wall_clock_cannot_go_back() => Assert.Throws<ArgumentOutOfRangeException>(() => cluster.AdvanceWallClock(-Second));
 
     private static int GetDay(IServiceProvider services) => services.GetRequiredService<TimeProvider>().GetUtcNow().Day;
 
@@ -97,7 +97,7 @@ public sealed class DateTests : IDisposable
 
     private void Skip(TimeSpan duration)
     {
-        cluster.AdvanceDate(duration);
+        cluster.AdvanceWallClock(duration);
         cluster.RunFor(10 * Second);
     }
 

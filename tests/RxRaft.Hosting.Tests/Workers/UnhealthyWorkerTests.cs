@@ -10,7 +10,7 @@ using RxRaft.Testing;
 namespace RxRaft.Hosting;
 
 /// <summary>Work that fails or hangs, and workers that die. All options have their defaults.</summary>
-public sealed class SickWorkerTests : IDisposable
+public sealed class UnhealthyWorkerTests : IDisposable
 {
     private readonly WorkerFleet fleet = new();
 
@@ -19,20 +19,20 @@ public sealed class SickWorkerTests : IDisposable
     [Fact]
     public void Partitions_of_a_member_whose_work_throws_go_to_healthy_members()
     {
-        var sick = StartWithSickMember();
+        var unhealthy = StartWithUnhealthyMember();
 
         fleet.Advance(16);
         Assert.Equal("a6 b6", fleet.Shares);
 
         fleet.Advance(15);
-        Assert.Contains("gets fewer partitions", fleet.GetHealth(sick).Description, StringComparison.Ordinal);
+        Assert.Contains("gets fewer partitions", fleet.GetHealth(unhealthy).Description, StringComparison.Ordinal);
         Assert.Equal("", fleet.Alarm);
     }
 
     [Fact]
-    public void Member_that_stays_sick_costs_one_partition_a_restart_ever_more_rarely()
+    public void Member_that_stays_unhealthy_costs_one_partition_a_restart_ever_more_rarely()
     {
-        StartWithSickMember();
+        StartWithUnhealthyMember();
         fleet.Advance(400);
         fleet.Starts.Clear();
 
@@ -45,18 +45,18 @@ public sealed class SickWorkerTests : IDisposable
     [Fact]
     public void Member_that_has_recovered_gets_its_share_back()
     {
-        var sick = StartWithSickMember();
+        var unhealthy = StartWithUnhealthyMember();
         fleet.Advance(60);
 
         fleet.Behave = _ => null;
         fleet.Advance(31);
 
-        Assert.Equal(("a4 b4 c4", HealthStatus.Healthy), (fleet.Shares, fleet.GetHealth(sick).Status));
+        Assert.Equal(("a4 b4 c4", HealthStatus.Healthy), (fleet.Shares, fleet.GetHealth(unhealthy).Status));
         Assert.Empty(fleet.Overlaps);
     }
 
     [Fact]
-    public void Partition_passes_all_sick_members_until_it_finds_the_healthy_one()
+    public void Partition_passes_all_unhealthy_members_until_it_finds_the_healthy_one()
     {
         fleet.Behave = run => run.Worker == "e" ? null : throw new IOException();
         foreach (var name in "abcde") fleet.Add($"{name}", partitions: 1);
@@ -68,7 +68,7 @@ public sealed class SickWorkerTests : IDisposable
 
     [Theory]
     [InlineData("abcde", 16), InlineData("abcdefghij", 32)]
-    public void One_healthy_member_does_all_the_work_of_many_sick_ones(string members, int partitions)
+    public void One_healthy_member_does_all_the_work_of_many_unhealthy_ones(string members, int partitions)
     {
         fleet.Behave = run => run.Worker == "a" ? null : throw new IOException();
         foreach (var name in members) fleet.Add($"{name}", partitions);
@@ -128,21 +128,21 @@ public sealed class SickWorkerTests : IDisposable
     }
 
     [Fact]
-    public void Trial_that_fails_at_the_last_member_raises_the_alarm()
+    public void Probe_that_fails_at_the_last_member_raises_the_alarm()
     {
         fleet.Behave = run => run.Worker == "a" ? throw new IOException() : null;
         var healthy = fleet.Add("b", partitions: 2);
         fleet.Add("a", partitions: 2);
         fleet.Advance(30);
-        var trial = new TaskCompletionSource();
-        fleet.Behave = run => run.Worker == "a" ? trial.Task : null;
+        var probe = new TaskCompletionSource();
+        fleet.Behave = run => run.Worker == "a" ? probe.Task : null;
         fleet.Cluster.RunUntil(_ => fleet.Shares == "a1 b1", TimeSpan.FromMinutes(1));
         var tried = fleet.Running.Single(run => run.Worker == "a").Partition;
-        fleet.Behave = run => run.Partition == tried ? trial.Task : null;
+        fleet.Behave = run => run.Partition == tried ? probe.Task : null;
         fleet.Cluster.Stop(healthy);
         fleet.Advance(1);
 
-        fleet.Cluster.Invoke(fleet.Leader, _ => trial.SetException(new IOException()));
+        fleet.Cluster.Invoke(fleet.Leader, _ => probe.SetException(new IOException()));
         fleet.Advance(40);
 
         Assert.Contains($"{tried} (the work keeps failing", fleet.Alarm, StringComparison.Ordinal);
@@ -324,7 +324,7 @@ public sealed class SickWorkerTests : IDisposable
         Assert.Equal((13, ""), (fleet.Running.Count, fleet.Alarm));
     }
 
-    private SimulatedClient StartWithSickMember()
+    private SimulatedClient StartWithUnhealthyMember()
     {
         fleet.Behave = run => run.Worker == "c" ? throw new IOException() : null;
         fleet.Add("a");

@@ -2,8 +2,8 @@ using System.Reactive.Concurrency;
 
 namespace RxRaft.Tests;
 
-/// <summary>Clients do not pause longer than the cluster needs for a new leader.</summary>
-public sealed class RetryPausesTests
+/// <summary>Clients do not back off longer than the cluster needs for a new leader.</summary>
+public sealed class RetryBackoffsTests
 {
     [Fact]
     public void Commands_are_applied_within_milliseconds_after_the_leader_refuses_connections()
@@ -24,19 +24,19 @@ public sealed class RetryPausesTests
     [InlineData(0, 1)]
     [InlineData(7, 8)]
     [InlineData(1_000, 50)]
-    public void Pause_is_short_only_while_the_leader_is_new(int leaderKnownFor, int expected)
+    public void Backoff_is_short_only_while_the_leader_is_new(int leaderKnownFor, int expected)
     {
         var clock = new HistoricalScheduler();
         var watch = clock.StartStopwatch();
-        var pauses = new RetryPauses(
+        var backoffs = new RetryBackoffs(
             TimeSpan.FromMilliseconds(50), () =>
-                MonotonicTime.Zero + watch.Elapsed, clock, new TestContinuations(pause => pause.Execute()));
-        pauses.OnStep(ThreeNodeCluster.StartWithLeader().Follower.State);
+                MonotonicTime.Zero + watch.Elapsed, clock, new TestContinuations(backoff => backoff.Execute()));
+        backoffs.OnStep(ThreeNodeCluster.StartWithLeader().Follower.State);
         clock.AdvanceBy(TimeSpan.FromMilliseconds(leaderKnownFor));
 
-        var pause = pauses.Wait(default);
+        var backoff = backoffs.Wait(default);
         clock.Start();
 
-        Assert.Equal((true, leaderKnownFor + expected), (pause.IsCompleted, watch.Elapsed.TotalMilliseconds));
+        Assert.Equal((true, leaderKnownFor + expected), (backoff.IsCompleted, watch.Elapsed.TotalMilliseconds));
     }
 }

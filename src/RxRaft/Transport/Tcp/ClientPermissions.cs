@@ -5,7 +5,7 @@ namespace RxRaft.Transport;
 
 /// <summary>What the remote clients with one name may do. Immutable. By default nothing.</summary>
 /// <remarks>The lists have names of parts, such as <c>workers</c>, <c>locks</c> or <c>settings</c>, and <c>main</c>.</remarks>
-public sealed record ClientRights
+public sealed record ClientPermissions
 {
     /// <summary>Stands for the main state machine, which has no name elsewhere.</summary>
     internal const string Main = "main";
@@ -21,8 +21,8 @@ public sealed record ClientRights
 
     internal static string GetName(string part) => part == PartLevel.Main ? Main : part;
 
-    /// <remarks>The certificate of a node has all rights, because its holder could join the cluster anyway.</remarks>
-    internal static ClientRights Find(IReadOnlyDictionary<string, ClientRights> clients, CertificateOwner? owner) =>
+    /// <remarks>The certificate of a node has all permissions, because its holder could join the cluster anyway.</remarks>
+    internal static ClientPermissions Find(IReadOnlyDictionary<string, ClientPermissions> clients, CertificateOwner? owner) =>
         owner is { IsNode: true } ? new() { IsOperator = true } : clients.GetValueOrDefault(owner?.Name ?? "") ?? new();
 
     internal bool Allows(string part, bool isWrite) =>

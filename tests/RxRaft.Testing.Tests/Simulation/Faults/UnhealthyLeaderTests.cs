@@ -6,15 +6,15 @@ using System.Threading.Tasks;
 
 namespace RxRaft.Tests;
 
-/// <summary>A node that stays sick does not lead. S1 is the preferred leader, and the timeouts are the default ones.</summary>
-public sealed class SickLeaderTests : IDisposable
+/// <summary>A node that stays unhealthy does not lead. S1 is the preferred leader, and the timeouts are the default ones.</summary>
+public sealed class UnhealthyLeaderTests : IDisposable
 {
     private static readonly NodeId S1 = new(1), S2 = new(2), S3 = new(3);
 
     private readonly List<NodeId> winners = [];
     private readonly SimulatedCluster cluster;
 
-    public SickLeaderTests()
+    public UnhealthyLeaderTests()
     {
         var options = SimulatedClusterOptions.Create(3, seed: 1).WithStateMachine(TextStateMachine.Instance) with
         {
@@ -30,16 +30,16 @@ public sealed class SickLeaderTests : IDisposable
             .Subscribe(winners.Add);
     }
 
-    public enum Sickness { LowDisk, FullDisk, StalledApply, HungDisk, SlowDisk }
+    public enum HealthProblem { LowDisk, FullDisk, StalledApply, HungDisk, SlowDisk }
 
-    public static TheoryData<Sickness> Sicknesses => [.. Enum.GetValues<Sickness>()];
+    public static TheoryData<HealthProblem> HealthProblems => [.. Enum.GetValues<HealthProblem>()];
 
     public void Dispose() => cluster.Dispose();
 
-    [Theory, MemberData(nameof(Sicknesses))]
-    public void Leader_hands_over_within_3_s_and_no_command_fails(Sickness sickness)
+    [Theory, MemberData(nameof(HealthProblems))]
+    public void Leader_hands_over_within_3_s_and_no_command_fails(HealthProblem problem)
     {
-        Infect(S1, sickness);
+        Inject(S1, problem);
 
         var commands = ProposeFor(S2, seconds: 3);
 
@@ -48,10 +48,10 @@ public sealed class SickLeaderTests : IDisposable
         Assert.All(commands, command => Assert.True(command.IsCompletedSuccessfully));
     }
 
-    [Theory, MemberData(nameof(Sicknesses))]
-    public void Preferred_node_does_not_get_the_leadership_back_while_it_is_sick(Sickness sickness)
+    [Theory, MemberData(nameof(HealthProblems))]
+    public void Preferred_node_does_not_get_the_leadership_back_while_it_is_unhealthy(HealthProblem problem)
     {
-        Infect(S1, sickness);
+        Inject(S1, problem);
 
         ProposeFor(S2, seconds: 15);
         cluster.RunFor(Seconds(30));        // an idle node has no slow write that would show
@@ -62,7 +62,7 @@ public sealed class SickLeaderTests : IDisposable
     [Fact]
     public void Preferred_node_gets_the_leadership_back_when_it_has_recovered()
     {
-        Infect(S1, Sickness.LowDisk);
+        Inject(S1, HealthProblem.LowDisk);
         cluster.RunFor(Seconds(5));
 
         cluster.SetDiskSpace(S1, DiskSpace.Sufficient);
@@ -72,12 +72,12 @@ public sealed class SickLeaderTests : IDisposable
     }
 
     [Theory]
-    [InlineData(Sickness.LowDisk)]
-    [InlineData(Sickness.StalledApply)]
-    [InlineData(Sickness.SlowDisk)]
-    public void Sickness_of_all_nodes_moves_no_leadership(Sickness sickness)
+    [InlineData(HealthProblem.LowDisk)]
+    [InlineData(HealthProblem.StalledApply)]
+    [InlineData(HealthProblem.SlowDisk)]
+    public void Problem_of_all_nodes_moves_no_leadership(HealthProblem problem)
     {
-        foreach (var node in cluster.Nodes) Infect(node, sickness);
+        foreach (var node in cluster.Nodes) Inject(node, problem);
 
         ProposeFor(S2, seconds: 30);
 
@@ -85,11 +85,11 @@ public sealed class SickLeaderTests : IDisposable
     }
 
     [Theory]
-    [InlineData(Sickness.LowDisk)]
-    [InlineData(Sickness.StalledApply)]
-    public void Sick_follower_wins_no_election_that_a_healthy_one_can_win(Sickness sickness)
+    [InlineData(HealthProblem.LowDisk)]
+    [InlineData(HealthProblem.StalledApply)]
+    public void Unhealthy_follower_wins_no_election_that_a_healthy_one_can_win(HealthProblem problem)
     {
-        Infect(S1, sickness);
+        Inject(S1, problem);
         ProposeFor(S2, seconds: 4);
 
         for (var i = 0; i < 5; i++)
@@ -107,16 +107,16 @@ public sealed class SickLeaderTests : IDisposable
 
     private static TimeSpan Seconds(double seconds) => TimeSpan.FromSeconds(seconds);
 
-    private void Infect(NodeId node, Sickness sickness)
+    private void Inject(NodeId node, HealthProblem problem)
     {
-        switch (sickness)
+        switch (problem)
         {
-            case Sickness.LowDisk: cluster.SetDiskSpace(node, DiskSpace.Low); break;
-            case Sickness.FullDisk: cluster.SetDiskSpace(node, DiskSpace.Exhausted); break;
-            case Sickness.StalledApply: cluster.FreezeStateMachine(node, TimeSpan.FromDays(1)); break;
-            case Sickness.HungDisk: cluster.SlowDownStorage(node, TimeSpan.FromDays(1)); break;
-            case Sickness.SlowDisk: cluster.SlowDownStorage(node, Seconds(3)); break;
-            default: throw Unreachable.Case(sickness);
+            case HealthProblem.LowDisk: cluster.SetDiskSpace(node, DiskSpace.Low); break;
+            case HealthProblem.FullDisk: cluster.SetDiskSpace(node, DiskSpace.Exhausted); break;
+            case HealthProblem.StalledApply: cluster.FreezeStateMachine(node, TimeSpan.FromDays(1)); break;
+            case HealthProblem.HungDisk: cluster.SlowDownStorage(node, TimeSpan.FromDays(1)); break;
+            case HealthProblem.SlowDisk: cluster.SlowDownStorage(node, Seconds(3)); break;
+            default: throw Unreachable.Case(problem);
         }
     }
 
