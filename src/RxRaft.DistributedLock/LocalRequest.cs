@@ -6,14 +6,14 @@ namespace RxRaft.DistributedLock;
 internal sealed class LocalRequest
 {
     /// <param name="onLost">Gets the fencing token and the reason, if the request has held its lock.</param>
-    public LocalRequest(LeaseKeeper keeper, TaskCreationOptions continuations, Action<long, string> onLost)
+    public LocalRequest(LeaseKeeper keeper, string name, TaskCreationOptions continuations, Action<long, string> onLost)
     {
         WaitEnded = new(continuations);
         Lease = keeper.Add(OnHeld, reason =>
         {
             WaitEnded.TrySetResult(false);
             if (Token > 0) onLost(Token, reason);
-        });
+        }, resource: name);
     }
 
     public LeaseHandle Lease { get; }

@@ -133,7 +133,8 @@ internal sealed class LockClient(LockConnection connection, LeaseKeeper keeper, 
         ObjectDisposedException.ThrowIf(disposed.IsCancellationRequested, typeof(RaftLockProvider));
         if (hasMissedAnswer) await ConfirmCurrentStateAsync(cancellationToken).ConfigureAwait(false);
 
-        var request = new LocalRequest(keeper, Continuations, (token, reason) => metrics.RecordLost(target.Name, token, reason, CanBlock));
+        var request = new LocalRequest(
+            keeper, target.Name, Continuations, (token, reason) => metrics.RecordLost(target.Name, token, reason, CanBlock));
         var (lease, needsRelease) = (request.Lease, true);
         using var expectation = grants.Expect(lease);
         try

@@ -19,11 +19,13 @@ internal sealed class SimulatedApplication : IProcessEnvironment, IDisposable
 
     /// <exception cref="NotSupportedException">The registration uses several clusters.</exception>
     public SimulatedApplication(
-        SimulatedHosts hosts, SimulatedDeployment deployment, IScheduler clock, Func<bool> isPaused, Action<IServiceCollection> register)
+        SimulatedHosts hosts, SimulatedDeployment deployment, IScheduler clock, Func<bool> isPaused,
+        Action<IHostApplicationBuilder> register)
     {
-        Process = new(deployment.Name, hosts.Executor, clock, isPaused);
+        Process = new(deployment.Name, hosts.Executor, clock, isPaused) { Observer = hosts.WorkObserver };
+        Work = new(Process);
         scheduler = Process.Bind(clock);
-        Clock = new(Process.Scheduler, () => hosts.Cluster.SkippedTime + deployment.GetWallClockOffset());
+        Clock = new(Process, () => hosts.Cluster.SkippedTime + deployment.GetWallClockOffset());
         log = new(hosts.Cluster, Process, hosts.FailsOnExceptions);
 
         // Loggers are created here. The console logger has a thread, which does no harm.
@@ -32,6 +34,8 @@ internal sealed class SimulatedApplication : IProcessEnvironment, IDisposable
     }
 
     public VirtualProcess Process { get; }
+
+    public SimulatedWorkTracker Work { get; }
 
     public ServiceScheduler Clock { get; }
 
@@ -44,6 +48,8 @@ internal sealed class SimulatedApplication : IProcessEnvironment, IDisposable
     public SocketProcess Sockets { get; }
 
     TimeProvider IProcessEnvironment.Time => Process.Time;
+
+    WorkTracker IProcessEnvironment.Work => Work;
 
     INetwork IProcessEnvironment.Network => Sockets;
 
@@ -89,17 +95,21 @@ internal sealed class SimulatedApplication : IProcessEnvironment, IDisposable
     /// <remarks>The real exit code belongs to the test.</remarks>
     public void SetFailureExitCode() { }
 
-    private IHost Build(SimulatedDeployment deployment, Action<IServiceCollection> register)
+    private IHost Build(SimulatedDeployment deployment, Action<IHostApplicationBuilder> register)
     {
         var builder = Host.CreateEmptyApplicationBuilder(new());
         var services = builder.Services;
         services.Configure<RaftOptions>(options => options.Protocol = deployment.Protocol);
-        RealSocketGuard.Forbid(Process, () => register(services));
+        RealSocketGuard.Forbid(Process, () => register(builder));
+        if (services.Count(service => service.ServiceType == typeof(IHost)) > 1)
+            throw new NotSupportedException($"{Process.Name} has the services of a second host. Do not copy them from another builder: "
+                + $"let your function take the {nameof(IHostApplicationBuilder)} of the simulation, as in builder => builder.AddShop()");
         if (services.Count(service => IsNode(service) || IsRemoteClient(service)) > 1)
             throw new NotSupportedException($"{Process.Name} uses several Raft clusters, but a simulation has one: keep one call of "
                 + "AddRaft or AddRaftClient, and register fakes of what you use from the others");
 
-        services.AddSingleton<TimeProvider>(new SchedulerTimeProvider(Clock)).AddSingleton<IScheduler>(Clock);
+        services.AddSingleton<TimeProvider>(new SchedulerTimeProvider(Clock) { Timeouts = Process.Scheduler });
+        services.AddSingleton<IScheduler>(Clock);
         services.AddSingleton<IProcessEnvironment>(this).AddSingleton<IHostLifetime, NoSignals>();
         services.PostConfigure<RaftOptions>(deployment.ReplaceInNode).PostConfigureAll<RaftClientOptions>(deployment.ReplaceInClient);
         services.PostConfigure<HostOptions>(ReplaceTimeouts);
@@ -128,9 +138,9 @@ internal sealed class SimulatedApplication : IProcessEnvironment, IDisposable
             var stopping = host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
             await host.StartAsync(CancellationToken.None);
             IsServing = true;
+            stopping.Register(() => IsServing = false);
             await Task.Delay(Timeout.Infinite, stopping)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-            IsServing = false;
             using var timeout = new CancellationTokenSource(ShutdownTimeout, Process.Time);
             await host.StopAsync(timeout.Token);
         });

@@ -1,16 +1,16 @@
-using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace RxRaft.Testing;
 
 /// <summary>A process outside a simulated cluster, through all its restarts. See <see cref="SimulatedClients"/>.</summary>
 public sealed class SimulatedClient
 {
-    private readonly Action<IServiceCollection> register;
+    private readonly Action<IHostApplicationBuilder> register;
     private readonly PausingScheduler pauses;
     private readonly DriftingScheduler clock;
     private SimulatedApplication? application;
 
-    internal SimulatedClient(SimulatedHosts hosts, string name, Action<IServiceCollection> register)
+    internal SimulatedClient(SimulatedHosts hosts, string name, Action<IHostApplicationBuilder> register)
     {
         (Hosts, Name, this.register) = (hosts, name, register);
         var maxDeviation = Cluster.Options.MaxClockDrift / 2;
@@ -76,12 +76,12 @@ public sealed class SimulatedClient
 
     private void Publish(string description) => Cluster.PublishEvent(new SimulationEvent.ClientChanged(Cluster.Now, Name, description));
 
-    private void Register(IServiceCollection services)
+    private void Register(IHostApplicationBuilder builder)
     {
-        register(services);
-        if (services.Any(SimulatedApplication.IsNode))
+        register(builder);
+        if (builder.Services.Any(SimulatedApplication.IsNode))
             throw new InvalidOperationException($"{Name} is a client, and can have no node: call AddRaftClient instead of AddRaft");
-        if (!services.Any(SimulatedApplication.IsRemoteClient))
+        if (!builder.Services.Any(SimulatedApplication.IsRemoteClient))
             throw new InvalidOperationException($"The services of {Name} have no client: call AddRaftClient");
     }
 }

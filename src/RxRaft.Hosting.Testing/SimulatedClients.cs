@@ -1,4 +1,6 @@
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace RxRaft.Testing;
 
@@ -21,7 +23,16 @@ public static class SimulatedClients
     /// <exception cref="InvalidOperationException">The cluster has no services; or the registration has a node, or no client.</exception>
     /// <exception cref="NotSupportedException">The registration has several clients, or connects one by hand.</exception>
     /// <exception cref="PropertyViolationException">The host has failed at once, for example because an option is wrong.</exception>
+    [OverloadResolutionPriority(1)]
     public static SimulatedClient AddClient(this SimulatedCluster cluster, string name, Action<IServiceCollection> register)
+    {
+        ArgumentNullException.ThrowIfNull(register);
+        return cluster.AddClient(name, builder => register(builder.Services));
+    }
+
+    /// <summary>Starts a client whose registration extends the builder of its host. The configuration is empty at first.</summary>
+    /// <inheritdoc cref="AddClient(SimulatedCluster, string, Action{IServiceCollection})"/>
+    public static SimulatedClient AddClient(this SimulatedCluster cluster, string name, Action<IHostApplicationBuilder> register)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
         ArgumentNullException.ThrowIfNull(register);

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Reactive.Concurrency;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using RxRaft.Hosting;
 using RxRaft.Protocol;
 using RxRaft.Transport;
@@ -14,7 +15,7 @@ internal sealed class SimulatedHost : INodeHost, INodeEnvironment
     private readonly SimulatedNode node;
 
     /// <exception cref="InvalidOperationException">The registration has no node.</exception>
-    public SimulatedHost(SimulatedHosts hosts, SimulatedNode node, Action<NodeId, IServiceCollection> register)
+    public SimulatedHost(SimulatedHosts hosts, SimulatedNode node, Action<NodeId, IHostApplicationBuilder> register)
     {
         (cluster, this.node) = (hosts.Cluster, node);
         var deployment = new SimulatedDeployment($"{node.Id}", cluster.Nodes, node.Deployment.Protocol)
@@ -23,13 +24,13 @@ internal sealed class SimulatedHost : INodeHost, INodeEnvironment
         };
         Application = hosts.AddApplication(deployment, node.Clock, () => node.IsPaused, Register);
 
-        void Register(IServiceCollection services)
+        void Register(IHostApplicationBuilder builder)
         {
-            register(node.Id, services);
-            if (!services.Any(SimulatedApplication.IsNode))
+            register(node.Id, builder);
+            if (!builder.Services.Any(SimulatedApplication.IsNode))
                 throw new InvalidOperationException($"The services of {node.Id} have no node: call services.AddRaft(...) in WithServices");
 
-            services.AddSingleton<INodeEnvironment>(this);
+            builder.Services.AddSingleton<INodeEnvironment>(this);
         }
     }
 
@@ -72,6 +73,7 @@ internal sealed class SimulatedHost : INodeHost, INodeEnvironment
     public RaftNode StartNode(NodeStarter start, RaftNodeOptions options) => node.StartNode(start.Invoke, options with
     {
         InitialConfiguration = node.Deployment.ListedMembers,
+        Host = options.Host! with { Work = Application.Work },
     });
 
     public void RunLogging(Action write) => write();

@@ -1,12 +1,12 @@
 using System.Reactive.Concurrency;
-using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace RxRaft.Testing;
 
 /// <summary>The hosts of the nodes and the clients of one cluster, through all their restarts.</summary>
 /// <param name="neighbor">The network of another cluster on the same scheduler, whose clients can reach these nodes.</param>
 internal sealed class SimulatedHosts(
-    SimulatedCluster cluster, Action<NodeId, IServiceCollection> register, bool failOnExceptions, ClientNetwork? neighbor = null)
+    SimulatedCluster cluster, Action<NodeId, IHostApplicationBuilder> register, bool failOnExceptions, ClientNetwork? neighbor = null)
     : INodeHosts
 {
     private readonly List<SimulatedApplication> applications = [];
@@ -15,6 +15,9 @@ internal sealed class SimulatedHosts(
     public SimulatedCluster Cluster => cluster;
 
     public bool FailsOnExceptions => failOnExceptions;
+
+    /// <summary>Null outside a swarm.</summary>
+    public IWorkObserver? WorkObserver { get; init; }
 
     public ClientNetwork Network { get; } = new(cluster, neighbor);
 
@@ -38,7 +41,7 @@ internal sealed class SimulatedHosts(
 
     /// <summary>Creates an application. It is kept also when it is dead, so that no finalizer runs its code during the test.</summary>
     public SimulatedApplication AddApplication(
-        SimulatedDeployment deployment, IScheduler clock, Func<bool> isPaused, Action<IServiceCollection> addServices)
+        SimulatedDeployment deployment, IScheduler clock, Func<bool> isPaused, Action<IHostApplicationBuilder> addServices)
     {
         applications.Add(new(this, deployment, clock, isPaused, addServices));
         return applications[^1];

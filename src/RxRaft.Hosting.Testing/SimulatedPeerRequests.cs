@@ -43,7 +43,7 @@ internal sealed class SimulatedPeerRequests : IPeerRequests
         if (cluster.GetHost(peer) is not SimulatedHost { Peers: { reply: not null } receiver }) return null;
 
         var answer = new TaskCompletionSource<byte[]>();
-        Send(receiver, () => _ = AnswerAsync());
+        Send(receiver, () => _ = receiver.host.Application.Work.RunAsync(work: null, AnswerAsync));
         return await answer.Task.WaitAsync(cancellationToken).ContinueInline();
 
         async Task AnswerAsync()

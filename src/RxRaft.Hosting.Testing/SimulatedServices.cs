@@ -1,5 +1,6 @@
 using System.Reactive.Concurrency;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using RxRaft.Hosting;
 
 namespace RxRaft.Testing;
@@ -29,6 +30,15 @@ public static class SimulatedServices
     /// </remarks>
     public static SimulatedClusterOptions WithServices(
         this SimulatedClusterOptions options, Action<NodeId, IServiceCollection> register, bool failOnExceptions = true)
+    {
+        ArgumentNullException.ThrowIfNull(register);
+        return options.WithHosts((node, builder) => register(node, builder.Services), failOnExceptions);
+    }
+
+    /// <summary>Like <see cref="WithServices"/>, for registrations that extend the builder. Its configuration is empty at first.</summary>
+    /// <inheritdoc cref="WithServices"/>
+    public static SimulatedClusterOptions WithHosts(
+        this SimulatedClusterOptions options, Action<NodeId, IHostApplicationBuilder> register, bool failOnExceptions = true)
     {
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(register);

@@ -40,6 +40,7 @@ public static class RaftWorkersExtensions
             provider.GetRequiredService<IProcessEnvironment>().Network.Workers,
             provider.GetRequiredService<ILoggerFactory>().CreateExceptionSafeLogger(LogMessages.HostingCategory))
         {
+            Work = process.Work,
             Host = provider.GetService<RaftHost>(),
             Failures = provider.GetService<IMeterFactory>()?.Create(RaftMetrics.MeterName).CreateCounter<long>(
                 "rxraft.workers.failures", "{run}", "Runs on partitions that have failed in this process, by rxraft.workers.group"),

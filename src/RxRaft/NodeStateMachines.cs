@@ -11,6 +11,9 @@ internal sealed class NodeStateMachines(NodeRuntime runtime) : IPartVisitor<Raft
 
     public NodeRuntime Runtime => runtime;
 
+    /// <summary>The main state machine, if there is one, and the parts.</summary>
+    public required IReadOnlyList<RaftPart> All { get; init; }
+
     public StateMachineProgress Progress { get; } = new();
 
     public TimerAlarm TimerAlarm { get; } = new(runtime.Report);
@@ -28,7 +31,7 @@ internal sealed class NodeStateMachines(NodeRuntime runtime) : IPartVisitor<Raft
         var outboxes = options.Host?.Outboxes ?? (options.Time.RequiresOutboxHandlers ? [] : null);
         foreach (var part in all) part.Accept(new PartValidation(options.Id, outboxes));
 
-        var machines = new NodeStateMachines(new(options, [.. all.Select(part => part.Support)]));
+        var machines = new NodeStateMachines(new(options, [.. all.Select(part => part.Support)])) { All = all };
         foreach (var part in all) machines.parts.Add(part.Name, part.Accept(machines));
         machines.Run();
         return machines;

@@ -329,7 +329,7 @@ public sealed class FailureTests
     {
         using var group = new SimulatedLocks(seed);
         var random = new SeededRandom(seed);
-        var faults = new FaultInjector(group.Cluster, random.Fork(), new() { Pauses = true, LeadershipTransfers = true });
+        var faults = new FaultInjector(group.Cluster, random.Fork(), FaultSet.Basic.With(Faults.Pause).With(Faults.LeadershipTransfer));
         var processes = Enumerable.Range(0, 4).Select(_ => group.AddProcess(random.NextBetween(0.97, 1.03))).ToList();
         var attempts = processes.Select(process => process.Acquire()).ToArray();
         var tokens = new List<long>();

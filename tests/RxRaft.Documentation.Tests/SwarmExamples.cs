@@ -5,44 +5,52 @@ using Microsoft.Extensions.Hosting;
 using RxRaft.Documentation;
 using RxRaft.Hosting;
 using RxRaft.Testing;
+using Xunit.Abstractions;
 
 namespace Examples;
 
-public sealed class SwarmExamples
+public sealed class SwarmExamples(ITestOutputHelper output)
 {
     private readonly IConfiguration section = new ConfigurationBuilder().Build();
 
     // example
-    [Theory]
-    [InlineData(1), InlineData(2), InlineData(3)]
-    public void Each_order_gets_one_invoice(ulong seed) => Swarm.Run(seed, swarm =>
+    [Fact]
+    public void Each_order_gets_one_invoice()
     {
-        var database = new Database(orders: 240);       // a fake that all processes share
-        swarm.WithNodes(services => services.AddRaft(section).AddWorkers())
-            .WithClients(3, services => services.AddSingleton(database).AddHostedService<Invoicer>().AddRaftClient(section).AddWorkers())
-            .Always("no order has two invoices", () => database.Duplicates == 0)
-            .Eventually("all orders have one", () => database.OpenOrders == 0, within: TimeSpan.FromMinutes(2));
-    });
+        var report = Swarm.Run([1, 2, 3], swarm =>
+        {
+            var database = new Database(orders: 600);       // a fake that all processes share
+            swarm.WithNodes(services => services.AddRaft(section).AddWorkers())
+                .WithClients(3, services => services
+                    .AddSingleton(database).AddHostedService<Invoicer>().AddRaftClient(section).AddWorkers())
+                .Always("no order has two invoices", () => database.Duplicates == 0)
+                .Eventually("all orders have one", () => database.OpenOrders == 0, within: TimeSpan.FromMinutes(3))
+                .Sometimes("an old token is refused", () => database.Refusals > 0);
+        });
+        output.WriteLine($"{report}");
+    }
     // end
 
     [Fact]
     [Trait("Category", "Slow")]
     public void Guide_shows_the_trace_of_a_database_that_ignores_fencing_tokens()
     {
-        var failure = Enumerable.Range(1, 30)
-            .Select(seed => Record.Exception(() => Swarm.Run((ulong)seed, swarm => Configure(swarm, new(240) { ChecksTokens = false }))))
-            .First(thrown => thrown is not null);
+        var failure = Assert.Throws<SwarmFailedException>(() =>
+            Swarm.Run([1, 2, 3], swarm => Configure(swarm, new(600) { ChecksTokens = false })));
 
-        var guide = Page.All.Single(page => page.Path == "src/docs/guides/swarm.md");
-        Assert.True(guide.Text.Contains(failure.Message, StringComparison.Ordinal), $"The guide should show:\n{failure.Message}");
+        AssertGuideShows(failure.Message);
     }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public void Guide_shows_the_report_of_its_example() => AssertGuideShows($"{Swarm.Run([1, 2, 3], swarm => Configure(swarm, new(600)))}");
 
     [Fact]
     public void Invoices_continue_after_an_outage_of_the_database()
     {
         var result = Swarm.Evaluate(seed: 1, swarm =>
         {
-            var database = new Database(orders: 240);
+            var database = new Database(orders: 600);
             Configure(swarm.Without(Faults.Default), database);
             // example
             swarm.With(new Fault("the database is down", incident =>
@@ -76,11 +84,16 @@ public sealed class SwarmExamples
         Assert.Equal(Enumerable.Range(1, 7).Select(day => (day, 3)), reports.Select(date => (date.Day, date.Hour)));
     }
 
+    private static void AssertGuideShows(string text) => Assert.True(
+        Page.All.Single(page => page.Path == "src/docs/guides/swarm.md").Text.Contains(text, StringComparison.Ordinal),
+        $"The guide should show:\n{text}");
+
     private void Configure(Swarm swarm, Database database) => swarm
         .WithNodes(services => services.AddRaft(section).AddWorkers())
         .WithClients(3, services => services.AddSingleton(database).AddHostedService<Invoicer>().AddRaftClient(section).AddWorkers())
         .Always("no order has two invoices", () => database.Duplicates == 0)
-        .Eventually("all orders have one", () => database.OpenOrders == 0, within: TimeSpan.FromMinutes(2));
+        .Eventually("all orders have one", () => database.OpenOrders == 0, within: TimeSpan.FromMinutes(3))
+        .Sometimes("an old token is refused", () => database.Refusals > 0);
 
     private sealed class NightlyReport(TimeProvider time, List<DateTimeOffset> reports) : ILeaderService
     {
@@ -121,6 +134,8 @@ public sealed class SwarmExamples
 
         public bool IsDown { get; set; }
 
+        public int Refusals { get; private set; }
+
         public int Duplicates => invoices.Count(count => count > 1);
 
         public int OpenOrders => invoices.Count(count => count == 0);
@@ -142,7 +157,11 @@ public sealed class SwarmExamples
         private void Admit(OwnedPartition partition)
         {
             if (IsDown) throw new IOException("The database is down");
-            if (ChecksTokens && partition.FencingToken < tokens[partition.Number]) throw new IOException("The token is old");
+            if (ChecksTokens && partition.FencingToken < tokens[partition.Number])
+            {
+                Refusals++;
+                throw new IOException("The token is old");
+            }
 
             tokens[partition.Number] = partition.FencingToken;
         }

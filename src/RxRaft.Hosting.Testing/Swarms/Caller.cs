@@ -60,7 +60,7 @@ internal sealed class Caller(Site site, SwarmProcess process, RequestSource sour
     {
         sentAt = waitingSince = Now;
         hasSent = true;
-        pending.Add(process.CallAsync(source.Send));
+        pending.Add(process.CallAsync(source.Send, new("requests")));
     }
 
     /// <summary>The test frameworks have no common type for it.</summary>

@@ -1,5 +1,5 @@
 using System.Reactive.Concurrency;
-using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using RxRaft.Protocol;
 
 namespace RxRaft.Testing;
@@ -12,9 +12,13 @@ internal sealed class Site : IDisposable
     private Site(Swarm swarm, SimulatedClusterOptions options, Site? production, Action<string>? log)
     {
         Swarm = swarm;
-        options = options.WithServices(RegisterNode) with
+        Work = new(this);
+        options = options.WithHosts(RegisterNode) with
         {
-            CreateHosts = cluster => new SimulatedHosts(cluster, RegisterNode, failOnExceptions: false, production?.Network),
+            CreateHosts = cluster => new SimulatedHosts(cluster, RegisterNode, failOnExceptions: false, production?.Network)
+            {
+                WorkObserver = Work,
+            },
             CustomizeNode = StartTermsAtWallClock,
             Storage = StorageFaults.None with { CanFillUp = true },
             MaxClockDrift = ProtocolOptions.Default.ClockDriftBound,
@@ -37,6 +41,8 @@ internal sealed class Site : IDisposable
     public SimulatedCluster Cluster { get; }
 
     public RunTrace Trace { get; }
+
+    public WorkLog Work { get; }
 
     public List<SwarmProcess> Processes { get; } = [];
 
@@ -94,9 +100,9 @@ internal sealed class Site : IDisposable
 
     public void Dispose() => Cluster.Dispose();
 
-    private SwarmProcess Find(string name) => Processes.Find(process => process.Name == name)!;
+    public SwarmProcess Find(string name) => Processes.Find(process => process.Name == name)!;
 
-    private void RegisterNode(NodeId node, IServiceCollection services) => Find($"{node}").Register(services);
+    private void RegisterNode(NodeId node, IHostApplicationBuilder builder) => Find($"{node}").Register(builder);
 
     private void AddClients()
     {

@@ -1,20 +1,40 @@
 using System.Reactive.Linq;
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace RxRaft.Testing;
 
 /// <summary>A test of a whole application under random faults, in virtual time. A seed chooses the faults, and repeats a run.</summary>
 /// <remarks>
-/// A run has a minute of faults. Then a majority of the nodes and some clients are healed, while the others stay unhealthy. Later an operator
+/// A run has a few minutes of faults: at random times, and at waits of the work.
+/// Then a majority of the nodes and some clients are healed, while the others stay unhealthy. Later an operator
 /// applies the remedies of the alarms, and at last all faults end. Each seed leaves most kinds of faults out (Groce et al., <i>Swarm
 /// Testing</i>, 2012). All code of a run executes one piece at a time, so fakes need no locks. Several runs can execute in parallel.
 /// </remarks>
 public sealed class Swarm
 {
+    private const ulong LongSeedInterval = 64;
+
     private Site? site;
 
-    private Swarm(ulong seed) => (Seed, Random) = (seed, new SeededRandom(seed ^ 0xA991).Fork());
+    private Swarm(ulong seed)
+    {
+        Seed = seed;
+        Random = new SeededRandom(seed ^ 0xA991).Fork();
+        IsLong = IsLongSeed(seed);
+    }
+
+    /// <summary>The seed of this run.</summary>
+    public ulong Seed { get; }
+
+    /// <summary>Whether the run goes on for one to two hours of virtual time, with repeated faults. Set it before the run starts.</summary>
+    /// <remarks>By default true for every 64th seed: 63, 127 and so on. It has no effect on <see cref="WithWorkload"/>.</remarks>
+    public bool IsLong { get; set; }
+
+    /// <summary>Whether the wall clock jumps to the next occurrence of a job, a timer or a long wait. By default true.</summary>
+    /// <remarks>If false, it jumps only at the end of the run, to the jobs that have not completed yet. A workload has no jumps.</remarks>
+    public bool HasClockJumps { get; set; } = true;
 
     /// <summary>Random numbers for the application and its fakes, which the seed repeats.</summary>
     public SeededRandom Random { get; }
@@ -31,26 +51,48 @@ public sealed class Swarm
     /// <summary>Emits an earlier <see cref="Now"/> at each restore, and zero at a recovery. Commands since then may be lost.</summary>
     public IObservable<TimeSpan> DataLosses => Definition.DataLosses.AsObservable();
 
-    internal ulong Seed { get; }
-
     internal SwarmDefinition Definition { get; } = new();
 
     /// <summary>Runs one seed. If it fails, repeats it with fewer faults to find those that matter.</summary>
     /// <param name="seed">Any number.</param>
     /// <param name="configure">Describes the application and its rules. Called for each repetition, so create all fakes within it.</param>
+    /// <returns>What the run has done.</returns>
     /// <exception cref="SwarmFailedException">A rule is broken. The message has the seed and a short trace.</exception>
     /// <exception cref="InvalidOperationException">
     /// The swarm has no nodes, a registration has no node or client, or <see cref="WithRequests"/> has selected no process.
     /// </exception>
-    public static void Run(ulong seed, Action<Swarm> configure)
+    public static SwarmReport Run(ulong seed, Action<Swarm> configure) => Run([seed], configure);
+
+    /// <summary>Runs seeds one after another, until one fails. Each situation of <see cref="Sometimes"/> must occur in one.</summary>
+    /// <param name="seeds">One or more, such as <c>[1, 2, 3]</c>.</param>
+    /// <param name="configure">Describes the application and its rules. Called for each run, so create all fakes within it.</param>
+    /// <returns>What the runs have done.</returns>
+    /// <exception cref="ArgumentException">There is no seed.</exception>
+    /// <inheritdoc cref="Run(ulong, Action{Swarm})"/>
+    public static SwarmReport Run(IEnumerable<ulong> seeds, Action<Swarm> configure)
     {
-        var result = Evaluate(seed, configure);
-        if (result.Failures is [var first, ..]) throw new SwarmFailedException(result.Explain(first), first);
+        ArgumentNullException.ThrowIfNull(seeds);
+        List<SwarmResult> results = [];
+        foreach (var seed in seeds)
+        {
+            var result = Evaluate(seed, configure);
+            if (result.Failures is [var first, ..]) throw new SwarmFailedException(result.Explain(first), first);
+
+            results.Add(result);
+        }
+        if (results is []) throw new ArgumentException("There is no seed: pass some, such as [1, 2, 3]", nameof(seeds));
+
+        var report = new SwarmReport(results);
+        if (report.Situations.FirstOrDefault(situation => situation.Value == 0).Key is not { } missing) return report;
+
+        throw new SwarmFailedException(
+            $"\"{missing}\" has occurred in no seed. Check that the work can get there, or pass more seeds to one call of Run.\n{report}",
+            new(RuleKind.Coverage, missing, results[^1].Duration, Detail: ""));
     }
 
     /// <summary>Runs one seed once, and returns its failures instead of throwing them. For searches of many seeds.</summary>
     /// <param name="seed">Any number.</param>
-    /// <param name="configure">As for <see cref="Run"/>.</param>
+    /// <param name="configure">As for <see cref="Run(ulong, Action{Swarm})"/>.</param>
     /// <param name="log">Gets each line of the <see cref="Transcript"/> and of the trace; null for none.</param>
     /// <exception cref="InvalidOperationException">
     /// The swarm has no nodes, a registration has no node or client, or <see cref="WithRequests"/> has selected no process.
@@ -66,17 +108,34 @@ public sealed class Swarm
 
     /// <summary>Sets the services of three nodes.</summary>
     /// <inheritdoc cref="WithNodes(int, Action{SwarmProcess, IServiceCollection})"/>
+    [OverloadResolutionPriority(1)]
     public Swarm WithNodes(Action<IServiceCollection> register)
     {
         ArgumentNullException.ThrowIfNull(register);
-        return WithNodes(3, (_, services) => register(services));
+        return WithNodes(builder => register(builder.Services));
+    }
+
+    /// <summary>Sets three nodes, whose registration extends the builder of their host. The configuration is empty at first.</summary>
+    /// <inheritdoc cref="WithNodes(int, Action{SwarmProcess, IServiceCollection})"/>
+    public Swarm WithNodes(Action<IHostApplicationBuilder> register)
+    {
+        ArgumentNullException.ThrowIfNull(register);
+        return WithNodes(3, (_, builder) => register(builder));
     }
 
     /// <summary>Sets the number and the services of the nodes. Exceptions of services are handled as in production.</summary>
     /// <param name="count">The number of voters, at least 1. A change of members uses one more node.</param>
     /// <param name="register">Must call <c>AddRaft</c>. Called for every start, as in <see cref="SimulatedServices.WithServices"/>.</param>
     /// <exception cref="InvalidOperationException">The nodes were already set.</exception>
+    [OverloadResolutionPriority(1)]
     public Swarm WithNodes(int count, Action<SwarmProcess, IServiceCollection> register)
+    {
+        ArgumentNullException.ThrowIfNull(register);
+        return WithNodes(count, (process, builder) => register(process, builder.Services));
+    }
+
+    /// <inheritdoc cref="WithNodes(int, Action{SwarmProcess, IServiceCollection})"/>
+    public Swarm WithNodes(int count, Action<SwarmProcess, IHostApplicationBuilder> register)
     {
         if (Definition.Nodes is not null)
             throw new InvalidOperationException($"The swarm has nodes already: call {nameof(WithNodes)} only once");
@@ -85,16 +144,33 @@ public sealed class Swarm
     }
 
     /// <inheritdoc cref="WithClients(int, Action{SwarmProcess, IServiceCollection})"/>
+    [OverloadResolutionPriority(1)]
     public Swarm WithClients(int count, Action<IServiceCollection> register)
     {
         ArgumentNullException.ThrowIfNull(register);
-        return WithClients(count, (_, services) => register(services));
+        return WithClients(count, builder => register(builder.Services));
+    }
+
+    /// <summary>Adds clients whose registration extends the builder of their host. The configuration is empty at first.</summary>
+    /// <inheritdoc cref="WithClients(int, Action{SwarmProcess, IServiceCollection})"/>
+    public Swarm WithClients(int count, Action<IHostApplicationBuilder> register)
+    {
+        ArgumentNullException.ThrowIfNull(register);
+        return WithClients(count, (_, builder) => register(builder));
     }
 
     /// <summary>Adds processes outside the cluster. At least one of each call is healthy while liveness is checked.</summary>
     /// <param name="count">At least 1.</param>
     /// <param name="register">Must call <c>AddRaftClient</c>. Called for every start.</param>
-    public Swarm WithClients(int count, Action<SwarmProcess, IServiceCollection> register) =>
+    [OverloadResolutionPriority(1)]
+    public Swarm WithClients(int count, Action<SwarmProcess, IServiceCollection> register)
+    {
+        ArgumentNullException.ThrowIfNull(register);
+        return WithClients(count, (process, builder) => register(process, builder.Services));
+    }
+
+    /// <inheritdoc cref="WithClients(int, Action{SwarmProcess, IServiceCollection})"/>
+    public Swarm WithClients(int count, Action<SwarmProcess, IHostApplicationBuilder> register) =>
         Change(() => Definition.Clients.Add(ProcessGroup.Create(count, register)));
 
     /// <summary>Gives processes a caller, which sends a request each second unless it still waits for an answer.</summary>
@@ -109,13 +185,16 @@ public sealed class Swarm
     /// <summary>Tests a state machine without hosts, on clusters of random size and settings. Its results must be linearizable.</summary>
     /// <param name="workload">The state machine and the commands of its clients.</param>
     /// <param name="failureDirectory">Gets a file for a failed run, which the playground opens; null for none.</param>
-    /// <remarks>Such a run is much shorter, and has its own faults and rules. It cannot be combined with the other methods.</remarks>
+    /// <remarks>
+    /// Such a run is much shorter, has its own rules, and chooses from <see cref="Faults.OfWorkloads"/>. It can be combined only with
+    /// <see cref="With"/> and <see cref="Without"/>.
+    /// </remarks>
     public Swarm WithWorkload<TState, TCommand, TResult>(
         WorkloadDefinition<TState, TCommand, TResult> workload, string? failureDirectory = null)
     {
         ArgumentNullException.ThrowIfNull(workload);
         var test = new WorkloadSwarm<TState, TCommand, TResult>(workload) { FailureDirectory = failureDirectory };
-        return Change(() => Definition.RunWorkload = log => WorkloadRun.Run(test, Seed, log));
+        return Change(() => Definition.RunWorkload = log => WorkloadRun.Run(test with { AllowedFaults = Definition.Faults }, Seed, log));
     }
 
     /// <summary>Adds to the faults that a seed may choose, which are <see cref="Faults.Default"/> at first.</summary>
@@ -123,7 +202,7 @@ public sealed class Swarm
     public Swarm With(params IReadOnlyList<Fault> faults)
     {
         ArgumentNullException.ThrowIfNull(faults);
-        foreach (var fault in faults) Without(fault).Definition.Faults.Add(fault);
+        foreach (var fault in faults) Without(fault).Definition.AddedFaults.Add(fault);
         return this;
     }
 
@@ -131,7 +210,12 @@ public sealed class Swarm
     public Swarm Without(params IReadOnlyList<Fault> faults)
     {
         ArgumentNullException.ThrowIfNull(faults);
-        return Change(() => Definition.Faults.RemoveAll(faults.Contains));
+        if (faults.Contains(null)) throw new ArgumentException("A fault is null: remove it", nameof(faults));
+
+        ThrowIfStarted();
+        Definition.AddedFaults.RemoveAll(faults.Contains);
+        Definition.RemovedFaults.AddRange(faults);
+        return this;
     }
 
     /// <summary>Adds a rule of safety, which must hold during all faults.</summary>
@@ -183,6 +267,24 @@ public sealed class Swarm
         return Change(() => Definition.Promises.Add(new(new(rule, holds), report => report.Mentions(subject))));
     }
 
+    /// <summary>Demands that a situation occurs in at least one of the seeds that are passed to <c>Run</c> together.</summary>
+    /// <param name="situation">Its name, such as <c>an old token is refused</c>.</param>
+    /// <param name="occurs">Called every 0.1 s of virtual time, until it returns true.</param>
+    /// <exception cref="ArgumentException">The name is empty, or was already used.</exception>
+    /// <remarks>A rule that holds says little if the run never came near it. This is the "sometimes assertion" of Antithesis.</remarks>
+    public Swarm Sometimes(string situation, Func<bool> occurs) => Definition.Situations.Exists(other => other.Name == situation)
+        ? throw new ArgumentException($"\"{situation}\" was added twice: give each situation its own name", nameof(situation))
+        : Change(() => Definition.Situations.Add(new(situation, occurs ?? throw new ArgumentNullException(nameof(occurs)))));
+
+    /// <summary>Lets the application keep logging some errors without a fault, as when a fake fails at random.</summary>
+    /// <param name="text">A part of their category, their message, or the type or message of their exception. The case matters.</param>
+    /// <exception cref="ArgumentException">The text is empty.</exception>
+    public Swarm AllowErrors(string text)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(text);
+        return Change(() => Definition.AllowedErrors.Add(text));
+    }
+
     /// <summary>Ends the run without requests. Within 90 s, the log must then stop growing for at least 30 s.</summary>
     /// <param name="stopWork">Stops all work of the application that proposes commands, such as taking and releasing locks.</param>
     public Swarm WithIdleEnd(Action stopWork)
@@ -211,6 +313,8 @@ public sealed class Swarm
     /// <summary>Adds a line to the trace of a failure, such as <c>partition 3 moves to client 1</c>.</summary>
     public void Note(string text) => site?.Trace.AddDetail(text);
 
+    internal static bool IsLongSeed(ulong seed) => seed % LongSeedInterval == LongSeedInterval - 1;
+
     internal static Swarm Create(ulong seed, Action<Swarm> configure)
     {
         var swarm = new Swarm(seed);
@@ -229,10 +333,14 @@ public sealed class Swarm
 
     internal void Attach(Site running) => site = running;
 
-    private Swarm Change(Action change)
+    private void ThrowIfStarted()
     {
         if (site is not null) throw new InvalidOperationException("The run has started: add all processes, faults and rules before");
+    }
 
+    private Swarm Change(Action change)
+    {
+        ThrowIfStarted();
         change();
         Definition.ChangeCount++;
         return this;

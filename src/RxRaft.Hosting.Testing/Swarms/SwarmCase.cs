@@ -23,6 +23,8 @@ internal sealed record SwarmCase(ulong Seed, Action<Swarm> Configure)
         {
             Failures = outcome.Trace.Failures,
             Faults = [.. outcome.Begun.Select(planned => planned.Fault.Name)],
+            Work = outcome.Work,
+            Situations = definition.Situations.ToDictionary(rule => rule.Name, rule => rule.HasHeld),
             Alarms = outcome.Trace.Alarms,
             Duration = outcome.Duration,
             EffectCount = outcome.EffectCount,
@@ -54,7 +56,8 @@ internal sealed record SwarmCase(ulong Seed, Action<Swarm> Configure)
     private RunOutcome Shrink(RunOutcome failing)
     {
         var all = failing.Plan.ToArray();
-        if (all is not [] && Test([]).IsNone) DeltaDebugging.Minimize(all, Test);
+        var begun = Array.FindAll(all, planned => failing.Begun.Any(other => other.Number == planned.Number));
+        if (begun is not [] && Test([]).IsNone) DeltaDebugging.Minimize(begun, Test);
         return failing;
 
         Option<PlannedFault[]> Test(PlannedFault[] kept)
@@ -79,4 +82,5 @@ internal sealed record SwarmCase(ulong Seed, Action<Swarm> Configure)
 /// <param name="Plan">The faults that were not omitted.</param>
 /// <param name="Begun">Those that took place before the run ended.</param>
 internal sealed record RunOutcome(
-    RunTrace Trace, IReadOnlyList<PlannedFault> Plan, IReadOnlyList<PlannedFault> Begun, TimeSpan Duration, long EffectCount);
+    RunTrace Trace, IReadOnlyList<PlannedFault> Plan, IReadOnlyList<PlannedFault> Begun, TimeSpan Duration, long EffectCount,
+    IReadOnlyList<WorkSummary> Work);

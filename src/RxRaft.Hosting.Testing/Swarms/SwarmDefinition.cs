@@ -1,5 +1,5 @@
 using System.Reactive.Subjects;
-using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace RxRaft.Testing;
 
@@ -12,7 +12,13 @@ internal sealed class SwarmDefinition : IDisposable
 
     public List<RequestSource> Requests { get; } = [];
 
-    public List<Fault> Faults { get; } = [.. Testing.Faults.Default];
+    public List<Fault> AddedFaults { get; } = [];
+
+    public List<Fault> RemovedFaults { get; } = [];
+
+    /// <summary>The faults from which the seed chooses.</summary>
+    public List<Fault> Faults =>
+        [.. (RunWorkload is null ? Testing.Faults.Default : Testing.Faults.OfWorkloads).Except(RemovedFaults), .. AddedFaults];
 
     public List<Rule> Invariants { get; } = [];
 
@@ -21,6 +27,10 @@ internal sealed class SwarmDefinition : IDisposable
     public List<(Rule Rule, TimeSpan Limit)> Goals { get; } = [];
 
     public List<(Rule Rule, TimeSpan Limit)> PromptGoals { get; } = [];
+
+    public List<Rule> Situations { get; } = [];
+
+    public List<string> AllowedErrors { get; } = [];
 
     public List<Promise> Promises { get; } = [];
 
@@ -41,8 +51,11 @@ internal sealed class SwarmDefinition : IDisposable
             throw new InvalidOperationException(
                 $"The swarm has no nodes: call {nameof(Swarm.WithNodes)}, or {nameof(Swarm.WithWorkload)} to test only a state machine");
         if (RunWorkload is not null && ChangeCount > 1)
-            throw new InvalidOperationException($"{nameof(Swarm.WithWorkload)} has its own nodes, faults and rules: call it alone, "
+            throw new InvalidOperationException($"{nameof(Swarm.WithWorkload)} has its own nodes and rules: call it alone, "
                 + $"or use {nameof(Swarm.WithNodes)} and {nameof(Swarm.WithRequests)} instead");
+        if (AddedFaults.Find(fault => RunWorkload is null ? fault.NeedsWorkload : !Testing.Faults.OfWorkloads.Contains(fault)) is { } alien)
+            throw new InvalidOperationException(
+                $"The fault \"{alien}\" needs {(RunWorkload is null ? nameof(Swarm.WithWorkload) : nameof(Swarm.WithNodes))}: remove it");
     }
 
     public void Dispose()
@@ -52,13 +65,13 @@ internal sealed class SwarmDefinition : IDisposable
 }
 
 /// <summary>Processes with the same services. Not a record: nodes and clients may have equal values, and are still two groups.</summary>
-internal sealed class ProcessGroup(int count, Action<SwarmProcess, IServiceCollection> register)
+internal sealed class ProcessGroup(int count, Action<SwarmProcess, IHostApplicationBuilder> register)
 {
     public int Count => count;
 
-    public Action<SwarmProcess, IServiceCollection> Register => register;
+    public Action<SwarmProcess, IHostApplicationBuilder> Register => register;
 
-    public static ProcessGroup Create(int count, Action<SwarmProcess, IServiceCollection> register)
+    public static ProcessGroup Create(int count, Action<SwarmProcess, IHostApplicationBuilder> register)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(count, 1);
         ArgumentNullException.ThrowIfNull(register);

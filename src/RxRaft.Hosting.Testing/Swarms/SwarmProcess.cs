@@ -107,10 +107,10 @@ public sealed class SwarmProcess
 
     private SimulatedCluster Cluster => site.Cluster;
 
-    private SimulatedApplication? Application =>
+    internal SimulatedApplication? Application =>
         !IsRunning ? null : client?.Application ?? ((SimulatedHost)Cluster.GetHost(Node)!).Application;
 
-    /// <summary>Kills it, if it runs. The supervisor starts it again. Call this only at the beginning or the end of a fault.</summary>
+    /// <summary>Kills it, if it runs. The supervisor starts it again. Its own code continues until it waits.</summary>
     public void Kill() => End(Cluster.Kill, Cluster.Kill);
 
     /// <summary>Returns the <see cref="Name"/>.</summary>
@@ -121,9 +121,10 @@ public sealed class SwarmProcess
     internal bool Has(Fault fault) =>
         site.Incidents.Exists(incident => incident.IsActive && incident.Target == this && incident.Fault == fault);
 
-    internal void Register(IServiceCollection services)
+    internal void Register(IHostApplicationBuilder builder)
     {
-        Group.Register(this, services);
+        Group.Register(this, builder);
+        var services = builder.Services;
         services.AddSingleton(this).AddHealthChecks().AddRaft(ReadinessCheck, HealthStatus.Unhealthy);
 
         // These logs contain durations in real time, which a seed does not repeat.
@@ -161,10 +162,10 @@ public sealed class SwarmProcess
 
     /// <summary>Calls its services in a new scope, as soon as it is not paused.</summary>
     /// <returns>Never completes if the process is not running, or ends first.</returns>
-    internal Task CallAsync(Func<IServiceProvider, Task> call)
+    internal Task CallAsync(Func<IServiceProvider, Task> call, WorkId? work = null)
     {
         var started = new TaskCompletionSource<Task>();
-        Application?.Post(services => started.SetResult(CallInScopeAsync(services)));
+        Application?.Post(services => started.SetResult(Application.Work.RunAsync(work, () => CallInScopeAsync(services))));
         return started.Task.Unwrap();
 
         async Task CallInScopeAsync(IServiceProvider services)

@@ -13,7 +13,14 @@ public sealed class SwarmResult
     public IReadOnlyList<SwarmFailure> Failures { get; internal init; } = [];
 
     /// <summary>The <see cref="Fault.Name"/> of each fault that has begun, oldest first, with repetitions.</summary>
+    /// <remarks>For a workload: each kind that the seed has chosen, once.</remarks>
     public IReadOnlyList<string> Faults { get; internal init; } = [];
+
+    /// <summary>Which work has run, how often, and which faults have hit it, ordered by name.</summary>
+    public IReadOnlyList<WorkSummary> Work { get; internal init; } = [];
+
+    /// <summary>For each situation of <see cref="Swarm.Sometimes"/>, whether it has occurred in this run.</summary>
+    public IReadOnlyDictionary<string, bool> Situations { get; internal init; } = new Dictionary<string, bool>();
 
     /// <summary>An item for each time that a node has raised an alarm, oldest first.</summary>
     public IReadOnlyList<AlarmKind> Alarms { get; internal init; } = [];
@@ -38,6 +45,9 @@ public sealed class SwarmResult
         ArgumentNullException.ThrowIfNull(faults);
         return repeatWithout(faults);
     }
+
+    /// <summary>Returns the text of its <see cref="SwarmReport"/>.</summary>
+    public override string ToString() => $"{new SwarmReport(this)}";
 }
 
 /// <summary>A broken rule.</summary>
@@ -45,7 +55,11 @@ public sealed class SwarmResult
 /// <param name="Rule">Its name, which is the same for all seeds.</param>
 /// <param name="At">The virtual time since the start of the run.</param>
 /// <param name="Detail">What was seen. It may be empty.</param>
-public sealed record SwarmFailure(RuleKind Kind, string Rule, TimeSpan At, string Detail);
+public sealed record SwarmFailure(RuleKind Kind, string Rule, TimeSpan At, string Detail)
+{
+    /// <summary>Returns the time, the rule and the detail.</summary>
+    public override string ToString() => $"{RunTrace.Format(At)}: \"{Rule}\" is broken. {Detail}".TrimEnd();
+}
 
 /// <summary>The kinds of rules that a <see cref="Swarm"/> checks.</summary>
 public enum RuleKind
@@ -58,6 +72,9 @@ public enum RuleKind
 
     /// <summary>Alarms and health checks say what is true, and their remedies work.</summary>
     Monitoring,
+
+    /// <summary>A situation occurs in some seed: see <see cref="Swarm.Sometimes"/>.</summary>
+    Coverage,
 }
 
 /// <summary>Reports a broken rule of a <see cref="Swarm"/>. The message has the seed, and the faults that matter.</summary>

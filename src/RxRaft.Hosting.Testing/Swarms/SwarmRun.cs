@@ -14,13 +14,14 @@ internal sealed class SwarmRun : IDisposable
     private readonly PromptnessChecker promptness;
     private readonly AlarmChecker alarms;
     private readonly StatusChecker status;
+    private readonly WorkChecker work;
     private readonly List<Site> sites;
     private string? mistake;        // an error in the test itself, which is thrown without a trace
 
     private SwarmRun(SwarmCase test, Swarm swarm, Action<string>? log)
     {
         this.test = test;
-        var plan = PlannedFault.Choose(test.Seed, swarm.Definition);
+        var plan = PlannedFault.Choose(swarm);
         Site = Site.CreateProduction(swarm, hasSpareNode: plan.Exists(planned => planned.Fault.NeedsSpareNode), log);
         sites = [Site];
         Schedule = new(this, plan.FindAll(planned => !test.Omitted.Contains(planned.Number)));
@@ -31,6 +32,8 @@ internal sealed class SwarmRun : IDisposable
         promptness = new(this);
         alarms = new(Site);
         status = new(this);
+        work = new(this);
+        ClockJumps = new(Site);
     }
 
     public Site Site { get; }
@@ -40,6 +43,8 @@ internal sealed class SwarmRun : IDisposable
     public Operator Operator { get; }
 
     public Rollout Rollout { get; }
+
+    public ClockJumps ClockJumps { get; }
 
     public RunTrace Trace => Site.Trace;
 
@@ -54,7 +59,7 @@ internal sealed class SwarmRun : IDisposable
         }
         catch (PropertyViolationException violation)
         {
-            run.Trace.Fail(RuleKind.Safety, GetRule(violation), violation.Message);
+            run.Trace.Fail(RuleKind.Safety, GetRule(violation), $"{violation.Message}\n{violation.InnerException}".TrimEnd());
         }
         catch (RunEndedException)
         {
@@ -67,7 +72,7 @@ internal sealed class SwarmRun : IDisposable
         if (run.mistake is { } mistake && test.Omitted.IsEmpty) throw new InvalidOperationException(mistake);
 
         var begun = run.Site.Incidents.Select(incident => incident.Plan).DistinctBy(planned => planned.Number).ToList();
-        return new(run.Trace, run.Schedule.Plan, begun, run.Now, run.Site.Cluster.EffectCount);
+        return new(run.Trace, run.Schedule.Plan, begun, run.Now, run.Site.Cluster.EffectCount, run.Site.Work.Summarize());
     }
 
     /// <summary>Advances the time until a condition holds.</summary>
@@ -141,12 +146,29 @@ internal sealed class SwarmRun : IDisposable
             Schedule.EndAll(_ => true);
             Check(MinCheckTime);
         }
+        foreach (var planned in Schedule.Plan.Where(planned => planned.Phase == FaultPhase.Repeated))
+            if (Trace.Failures is []) Repeat(planned);
         if (Trace.Failures is not []) return;
 
         mistake = FindRequestsWithoutProcess();     // before the idle end, which removes the callers
+        work.RequireWork();
+        if (Trace.Failures is not []) return;
+
+        ClockJumps.IsSuspended = true;
         monitoring.RequireSilence();
         liveness.RequireIdleLog();
         if (Trace.Failures is []) Schedule.Operate(Operator.RequireRoutineOfAll);
+    }
+
+    /// <summary>Plays one fault of a long run. The application must recover from the tenth as it did from the first.</summary>
+    private void Repeat(PlannedFault planned)
+    {
+        if (Schedule.BeginRepeated(planned)) Check(planned.Duration!.Value);
+        Schedule.WaitForShortOnes();
+        Check(MinCheckTime);
+        ClockJumps.IsSuspended = true;
+        if (Trace.Failures is []) monitoring.RequireSilence();
+        ClockJumps.IsSuspended = false;
     }
 
     /// <summary>Watches for at least a duration, and then until each rule has held once more or has failed.</summary>
@@ -167,9 +189,12 @@ internal sealed class SwarmRun : IDisposable
     private void Tick()
     {
         Schedule.Tick();
+        ClockJumps.Tick();
         foreach (var site in sites) site.Tick();
         Site.Cluster.RunFor(TickInterval);
         CheckSafety(Site.Swarm.Definition.Invariants);
+        foreach (var situation in Site.Swarm.Definition.Situations)
+            if (!situation.HasHeld) situation.Holds(this);
         promptness.Tick();
         alarms.Tick();
         status.Tick();

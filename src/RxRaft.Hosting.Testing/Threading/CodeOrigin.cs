@@ -18,11 +18,14 @@ internal abstract record CodeOrigin(CooperativeExecutor Executor)
     {
         if (!change.ThreadContextChanged || change.CurrentValue is not { } resumed) return;
 
-        if (resumed is OfProcess(var process) && !resumed.Executor.HasEnded) resumed.Executor.OnResumed(process, change.PreviousValue);
+        if (resumed is OfProcess code && !resumed.Executor.HasEnded) resumed.Executor.OnResumed(code.Work, change.PreviousValue);
         else PoolWorkItem.CurrentOfTest?.Ignore();
     }
 
     public sealed record OfTest(CooperativeExecutor Executor) : CodeOrigin(Executor);
 
-    public sealed record OfProcess(VirtualProcess Process) : CodeOrigin(Process.Executor);
+    public sealed record OfProcess(VirtualProcess Process) : CodeOrigin(Process.Executor)
+    {
+        public TrackedWork Work { get; init; } = Process.HostedServices;
+    }
 }

@@ -53,14 +53,14 @@ internal sealed class CooperativeExecutor : IDisposable
     /// <exception cref="PropertyViolationException">There is a failure that was not thrown before.</exception>
     public void Run(VirtualProcess process, Action action)
     {
-        using (BeginTurn(process)) action();
+        using (BeginTurn(process.HostedServices)) action();
     }
 
     /// <summary>Like <see cref="Run"/>, for the code up to the disposal of the result. That needs no closure.</summary>
-    public TurnScope BeginTurn(VirtualProcess process)
+    public TurnScope BeginTurn(TrackedWork work)
     {
         Settle();
-        return new(this, process);
+        return new(this, work);
     }
 
     /// <summary>Runs code as part of the test, so that the threads that it starts belong to no process.</summary>
@@ -138,37 +138,42 @@ internal sealed class CooperativeExecutor : IDisposable
             });
         }
 
-        if (CallingProcess == process) SynchronizationContext.SetSynchronizationContext(process.Context);
+        if (CallingProcess == process) SynchronizationContext.SetSynchronizationContext(process.GetContext(process.CurrentWork));
     }
 
     /// <summary>Called on the thread on which a process starts a timer of the system.</summary>
-    public void OnRealTimerStarted(VirtualProcess process)
-    {
-        if (hasEnded) return;
+    public void OnRealTimerStarted(VirtualProcess process) => FailAtCall(process, "a timer in real time",
+        "Inject TimeProvider or IScheduler and pass it on, as in Task.Delay(delay, time), new CancellationTokenSource(delay, time) or "
+        + "Observable.Interval(period, scheduler). Get an HttpClient from AddHttpClient, and set its Timeout only there");
 
-        Fail(VirtualTime, $"{process.Name} has started a timer in real time. Inject TimeProvider or IScheduler and pass it on, as in "
-            + "Task.Delay(delay, time), new CancellationTokenSource(delay, time) or Observable.Interval(period, scheduler). Get an "
-            + $"HttpClient from AddHttpClient, and set its Timeout only there. The timer was started{DescribeCaller()}");
-    }
+    /// <summary>Called on the thread on which a process starts a long-running task.</summary>
+    public void OnThreadStarted(VirtualProcess process) => FailAtCall(process, "a thread outside the simulation",
+        "Use Task.Run instead of a long-running task, and give Rx the injected IScheduler");
 
     /// <summary>Called on a thread that begins or resumes code of a process, after code of another origin.</summary>
-    public void OnResumed(VirtualProcess process, CodeOrigin? caller)
+    public void OnResumed(TrackedWork work, CodeOrigin? caller)
     {
+        var process = work.Process;
         if (process != CallingProcess && !process.IsRunnable)
         {
             Fail(VirtualTime, $"code of {process.Name} was resumed although its process is dead or paused. It has waited with "
                 + "ConfigureAwait(false), or with a callback, for an object that it shares with the test or with other nodes. "
-                + $"Await such an object directly, or give each start of a node its own. It was resumed{DescribeCaller()}");
+                + $"Await such an object directly, or give each start of a node its own. It was resumed{CallSite.Capture(process)}");
         }
 
-        if (Admit(process, caller)) SynchronizationContext.SetSynchronizationContext(process.Context);
+        if (Admit(process, caller)) SynchronizationContext.SetSynchronizationContext(process.GetContext(work));
     }
 
-    private static string DescribeCaller() => string.Concat(new StackTrace(fNeedFileInfo: true).ToString().Split(Environment.NewLine)
-        .Where(line => line.Length > 0 && !line.Contains("at System.Diagnostics.", StringComparison.Ordinal))
-        .Where(line => !line.Contains("at System.Reactive.", StringComparison.Ordinal))
-        .SkipWhile(line => line.Contains("RxRaft.Testing.", StringComparison.Ordinal))
-        .Take(12).Select(line => Environment.NewLine + line));
+    /// <param name="advice">For code of the application. That of a library cannot be changed.</param>
+    private void FailAtCall(VirtualProcess process, string started, string advice)
+    {
+        if (hasEnded || Volatile.Read(ref failure) is not null) return;
+
+        var site = CallSite.Capture(process);
+        if (site.Library is { } library)
+            advice = $"That happens within {library}: in the test, replace what calls it by a fake, unless it has an option for its clock";
+        Fail(VirtualTime, $"{process.Name} has started {started}. {advice}. It was started{site}");
+    }
 
     /// <param name="caller">The origin of the code that wakes the process.</param>
     private bool Admit(VirtualProcess process, CodeOrigin? caller)
@@ -184,7 +189,7 @@ internal sealed class CooperativeExecutor : IDisposable
 
         Fail(VirtualTime, $"code of {process.Name} was started or woken by a thread outside the simulation. Replace real I/O by a fake, "
             + "use Task.Run instead of a thread of its own, and give Rx the injected IScheduler. If the test itself has woken it, do "
-            + $"that within cluster.Invoke. It was woken{DescribeCaller()}");
+            + $"that within cluster.Invoke. It was woken{CallSite.Capture(process)}");
         return false;
     }
 
@@ -231,12 +236,13 @@ internal sealed class CooperativeExecutor : IDisposable
         private readonly SynchronizationContext? outerContext = SynchronizationContext.Current;
         private readonly ExecutionContext? outerValues = ExecutionContext.Capture(), ownValues;
 
-        public TurnScope(CooperativeExecutor executor, VirtualProcess process)
+        public TurnScope(CooperativeExecutor executor, TrackedWork work)
         {
+            var process = work.Process;
             (this.executor, outerTurn) = (executor, executor.turn);
             executor.turn = new Turn.OfAction(process, Thread.CurrentThread);
-            CodeOrigin.Current = new CodeOrigin.OfProcess(process);
-            SynchronizationContext.SetSynchronizationContext(process.Context);
+            CodeOrigin.Current = new CodeOrigin.OfProcess(process) { Work = work };
+            SynchronizationContext.SetSynchronizationContext(process.GetContext(work));
             ownValues = ExecutionContext.Capture();
         }
 

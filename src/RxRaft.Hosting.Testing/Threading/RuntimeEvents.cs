@@ -68,6 +68,7 @@ internal sealed class RuntimeEvents : EventListener
             case (TaskSource, TaskScheduled, [int scheduler, _, int task, _, int options, ..]):
                 var hasOwnThread = ((TaskCreationOptions)options).HasFlag(TaskCreationOptions.LongRunning);
                 if (scheduler == TaskScheduler.Default.Id && !hasOwnThread) announcedTask = task;
+                if (scheduler == TaskScheduler.Default.Id && hasOwnThread) OnThreadStarted();
                 break;
             case (TaskSource, TraceOperationEnd, [int task, ..]):
                 PoolWorkItem.OnTaskEnded(task);
@@ -85,6 +86,13 @@ internal sealed class RuntimeEvents : EventListener
                 starter?.Executor.OnRealTimerStarted(starter);
                 break;
         }
+    }
+
+    /// <remarks>A thread that takes no execution context along belongs to no process, and does no harm until it wakes one.</remarks>
+    private static void OnThreadStarted()
+    {
+        if (CodeOrigin.Current is CodeOrigin.OfProcess(var process) && !ExecutionContext.IsFlowSuppressed())
+            process.Executor.OnThreadStarted(process);
     }
 
     private static VirtualProcess? FindCallingProcess() =>

@@ -15,6 +15,9 @@ internal sealed class SchedulerTimeProvider(IScheduler scheduler) : TimeProvider
     /// </summary>
     private readonly HashSet<SchedulerTimer> timers = [];
 
+    /// <summary>Runs the timeouts of token sources and of <c>WaitAsync</c>, which a jump of the wall clock must not shorten.</summary>
+    public IScheduler? Timeouts { get; init; }
+
     public override TimeZoneInfo LocalTimeZone => TimeZoneInfo.Utc;
 
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
@@ -28,12 +31,16 @@ internal sealed class SchedulerTimeProvider(IScheduler scheduler) : TimeProvider
     {
         ArgumentNullException.ThrowIfNull(callback);
         var context = ExecutionContext.Capture();
+        var clock = IsTimeout(state) ? Timeouts ?? scheduler : scheduler;
         var timer = new SchedulerTimer(
-            scheduler, timers, context is null ? () => callback(state) : () => ExecutionContext.Run(context, callback.Invoke, state));
+            clock, timers, context is null ? () => callback(state) : () => ExecutionContext.Run(context, callback.Invoke, state));
         timer.Change(dueTime, period);
         lock (timers) timers.Add(timer);
         return timer;
     }
+
+    /// <remarks>The task of <c>WaitAsync</c> has no public type. A test notices if a later .NET renames it.</remarks>
+    private static bool IsTimeout(object? state) => state is CancellationTokenSource || state?.GetType().Name == "CancellationPromise`1";
 
     private sealed class SchedulerTimer(IScheduler scheduler, HashSet<SchedulerTimer> timers, Action callback) : ITimer
     {

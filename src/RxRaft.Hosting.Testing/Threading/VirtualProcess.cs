@@ -16,6 +16,9 @@ internal sealed class VirtualProcess : IDisposable
 
     private readonly AsyncSubject<Unit> ended = new();
     private readonly Func<bool> isPaused;
+    private readonly IScheduler clock;
+    private readonly TimeSpan clockOffset;
+    private readonly ProcessContext context;
 
     /// <param name="name">That of its node or client.</param>
     /// <param name="executor">Runs its code.</param>
@@ -23,10 +26,12 @@ internal sealed class VirtualProcess : IDisposable
     /// <param name="isPaused">Returns whether the clock defers its actions at the moment.</param>
     public VirtualProcess(string name, CooperativeExecutor executor, IScheduler clock, Func<bool> isPaused)
     {
-        (Name, Executor, this.isPaused) = (name, executor, isPaused);
+        (Name, Executor, this.clock, this.isPaused) = (name, executor, clock, isPaused);
+        HostedServices = new(this, TrackedWork.HostedServices);
         Scheduler = new ProcessScheduler(this, clock, GetWallClockOffset(clock), isForServices: true);
         Time = new SchedulerTimeProvider(Scheduler);
-        Context = new ProcessContext(Scheduler);
+        context = new(HostedServices);
+        clockOffset = Scheduler.Now - clock.Now;
     }
 
     public static TimeSpan GetWallClockOffset(IScheduler clock) =>
@@ -42,8 +47,14 @@ internal sealed class VirtualProcess : IDisposable
     /// <summary>The same clock and timers as <see cref="Scheduler"/>.</summary>
     public TimeProvider Time { get; }
 
-    /// <summary>Brings the code after an <c>await</c> back to this process, also if other code completes the task.</summary>
-    public SynchronizationContext Context { get; }
+    /// <summary>Null outside a swarm.</summary>
+    public IWorkObserver? Observer { get; init; }
+
+    /// <inheritdoc cref="TrackedWork.HostedServices"/>
+    public TrackedWork HostedServices { get; }
+
+    /// <summary>The work to which the calling code belongs.</summary>
+    public TrackedWork CurrentWork => CodeOrigin.Current is CodeOrigin.OfProcess code && code.Process == this ? code.Work : HostedServices;
 
     /// <summary>Emits at the end. Not a token, whose callbacks would run as code of the dead process.</summary>
     public IObservable<Unit> Ended => ended;
@@ -54,6 +65,13 @@ internal sealed class VirtualProcess : IDisposable
 
     /// <inheritdoc cref="INodeHost.Bind"/>
     public IScheduler Bind(IScheduler scheduler) => new ProcessScheduler(this, scheduler, TimeSpan.Zero, isForServices: false);
+
+    /// <summary>Returns a scheduler like <see cref="Scheduler"/>, each of whose actions ends a wait of some work.</summary>
+    public IScheduler CreateScheduler(TrackedWork work) => new ProcessScheduler(this, clock, clockOffset, isForServices: true, work);
+
+    /// <summary>Returns what brings the code after an <c>await</c> back to this process, also if other code completes the task.</summary>
+    /// <remarks>A task continues inline if it completes in the context of its <c>await</c>. An observer would miss that wait.</remarks>
+    public SynchronizationContext GetContext(TrackedWork work) => Observer is null ? context : new ProcessContext(work);
 
     /// <summary>Runs code of this process now. An exception fails the test: it would end a real process.</summary>
     public void Run(Action action) => Executor.Run(this, () =>
@@ -78,7 +96,8 @@ internal sealed class VirtualProcess : IDisposable
     private void Fail(Exception failure) => Executor.Fail(ServiceHealth, $"{Name} has an unhandled exception: {failure.Message}", failure);
 
     /// <param name="isForServices">Whether users' code calls it, which may do so from any thread.</param>
-    private sealed class ProcessScheduler(VirtualProcess process, IScheduler inner, TimeSpan wallClockOffset, bool isForServices)
+    private sealed class ProcessScheduler(
+        VirtualProcess process, IScheduler inner, TimeSpan wallClockOffset, bool isForServices, TrackedWork? waiting = null)
         : SchedulerLayer(inner)
     {
         public override DateTimeOffset Now => Inner.Now + wallClockOffset;
@@ -86,31 +105,42 @@ internal sealed class VirtualProcess : IDisposable
         private bool AcceptsWork => !process.HasEnded && (!isForServices || process.Executor.Admit(process));
 
         protected override IDisposable Enqueue(IWork work, TimeSpan? delay) =>
-            AcceptsWork ? PassOn(new ProcessWork(process, work), delay) : Disposable.Empty;
+            AcceptsWork ? PassOn(new ProcessWork(this, work), delay) : Disposable.Empty;
 
-        private sealed class ProcessWork(VirtualProcess process, IWork work) : IWork
+        private IDisposable Run(ProcessWork due)
         {
-            public IDisposable Run()
-            {
-                if (process.HasEnded) return Disposable.Empty;
+            if (process.HasEnded) return Disposable.Empty;
+            if (waiting is not null && !due.WasInterrupted && process.Observer?.Interrupt(waiting) == true)
+                return PassOn(due with { WasInterrupted = true }, delay: null);
 
-                using var turn = process.Executor.BeginTurn(process);
-                try
-                {
-                    return work.Run();
-                }
-                catch (Exception failure)
-                {
-                    process.Fail(failure);
-                    return Disposable.Empty;
-                }
+            using var turn = process.Executor.BeginTurn(waiting ?? process.HostedServices);
+            try
+            {
+                return due.Action.Run();
             }
+            catch (Exception failure)
+            {
+                process.Fail(failure);
+                return Disposable.Empty;
+            }
+        }
+
+        private sealed record ProcessWork(ProcessScheduler Scheduler, IWork Action, bool WasInterrupted = false) : IWork
+        {
+            public IDisposable Run() => Scheduler.Run(this);
         }
     }
 
-    private sealed class ProcessContext(IScheduler scheduler) : SynchronizationContext
+    private sealed class ProcessContext(TrackedWork work) : SynchronizationContext
     {
-        public override void Post(SendOrPostCallback d, object? state) => scheduler.Schedule(() => d(state));
+        public override void Post(SendOrPostCallback d, object? state)
+        {
+            // A dead process draws no random number, because a finalizer may call this.
+            if (work.Process is { HasEnded: false, Observer: { } observer } && observer.ShouldYield())
+                work.Process.Scheduler.Schedule(() => Post(d, state));
+            else
+                work.Scheduler.Schedule(() => d(state));
+        }
 
         public override SynchronizationContext CreateCopy() => this;
     }

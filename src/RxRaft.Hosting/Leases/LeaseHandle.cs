@@ -32,6 +32,12 @@ public sealed class LeaseHandle : IDisposable
 
     internal CancellationTokenSource LostSource { get; } = new();
 
+    /// <summary>What it protects; null if its owner has not said so.</summary>
+    internal string? Resource { get; init; }
+
+    /// <summary>See <see cref="WorkTracker.Hold"/>.</summary>
+    internal IDisposable? Tracking { get; set; }
+
     internal Action<long> OnHeld { get; }
 
     internal Action<string> OnLost { get; }

@@ -50,6 +50,9 @@ public sealed class LeaseKeeper : IDisposable
     /// <summary>Whether a caller may block its thread until the cluster answers. False in virtual time, which has only one.</summary>
     public bool CanBlock => time.HasThreads;
 
+    /// <summary>Calls <see cref="WorkTracker.Hold"/> for a resource; null without a host.</summary>
+    internal Func<string, IDisposable?>? Track { get; init; }
+
     internal LeaseSchedule Schedule => runner.State;
 
     internal MonotonicTime Now => new(clock.Elapsed);
@@ -76,9 +79,10 @@ public sealed class LeaseKeeper : IDisposable
     /// <summary>Adds a lease. Its time counts from now, so call this just before you propose the command that grants it.</summary>
     /// <param name="onHeld">Gets the fencing token, at most once: see <see cref="LeaseHandle.Hold"/>.</param>
     /// <param name="onLost">Gets the reason in English, at most once, after <see cref="LeaseHandle.Lost"/> was cancelled.</param>
+    /// <param name="resource">What it protects, such as <c>lock invoices</c>. A swarm test targets its holder, unless this is null.</param>
     /// <exception cref="ObjectDisposedException">The keeper was disposed.</exception>
-    /// <remarks>Both run on any thread, also on the one that renews. They must neither block nor throw.</remarks>
-    public LeaseHandle Add(Action<long> onHeld, Action<string> onLost)
+    /// <remarks>Both functions run on any thread, also on the one that renews. They must neither block nor throw.</remarks>
+    public LeaseHandle Add(Action<long> onHeld, Action<string> onLost, string? resource = null)
     {
         ArgumentNullException.ThrowIfNull(onHeld);
         ArgumentNullException.ThrowIfNull(onLost);
@@ -86,7 +90,7 @@ public sealed class LeaseKeeper : IDisposable
         {
             ObjectDisposedException.ThrowIf(isDisposed, this);
             Step(new LeaseInput.Added(++lastNumber));
-            return handles[lastNumber] = new(this, new(Holder, lastNumber), onHeld, onLost);
+            return handles[lastNumber] = new(this, new(Holder, lastNumber), onHeld, onLost) { Resource = resource };
         }
     }
 
@@ -102,6 +106,7 @@ public sealed class LeaseKeeper : IDisposable
     {
         Step(new LeaseInput.Removed(handle.Id.Number));
         handles.TryRemove(handle.Id.Number, out _);
+        handle.Tracking?.Dispose();
     }
 
     internal void EndIfOverdue(LeaseHandle handle)
@@ -139,10 +144,18 @@ public sealed class LeaseKeeper : IDisposable
         switch (effect)
         {
             case LeaseEffect.Renew(var claims): runner.Defer(() => Renew(claims)); break;
-            case LeaseEffect.Hold(var number, var token): runner.Defer(() => handles.GetValueOrDefault(number)?.OnHeld(token)); break;
+            case LeaseEffect.Hold(var number, var token): runner.Defer(() => Hold(number, token)); break;
             case LeaseEffect.End(var numbers, var reason): End(numbers, reason); break;
             default: throw Unreachable.Case(effect);
         }
+    }
+
+    private void Hold(long number, long token)
+    {
+        if (!handles.TryGetValue(number, out var handle)) return;
+
+        if (handle.Resource is { } resource) handle.Tracking = Track?.Invoke(resource);
+        handle.OnHeld(token);
     }
 
     private void Renew(Seq<LeaseClaim> claims)

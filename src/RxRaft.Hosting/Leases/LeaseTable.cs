@@ -222,7 +222,7 @@ public sealed record LeaseTable
 /// <summary>A lease as the cluster knows it.</summary>
 /// <param name="Deadline">On the replicated clock. The maximum while a leader's <see cref="LeaseWatch"/> keeps the time instead.</param>
 /// <param name="Process">Names the holder for operators.</param>
-/// <param name="Since">The date of its first fencing token, and before that of its grant.</param>
+/// <param name="Since">The wall-clock time of its first fencing token, and before that of its grant.</param>
 /// <param name="Term">That of the latest renewal in the log.</param>
 /// <param name="Version">The index of that renewal.</param>
 /// <param name="FirstToken">The first fencing token that was issued to it, or 0.</param>

@@ -11,7 +11,8 @@ namespace RxRaft.Hosting;
 
 /// <summary>Runs one leader service while the node is the leader, and stops it before the node transfers leadership.</summary>
 internal sealed class LeaderServiceHost<T>(
-    RaftHost raft, IServiceScopeFactory scopeFactory, IOptions<RaftOptions> options, ILoggerFactory loggerFactory)
+    RaftHost raft, IServiceScopeFactory scopeFactory, IOptions<RaftOptions> options, ILoggerFactory loggerFactory,
+    IProcessEnvironment process)
     : IHostedService, IDisposable
     where T : class, ILeaderService
 {
@@ -24,6 +25,7 @@ internal sealed class LeaderServiceHost<T>(
 
     public Task StartAsync(CancellationToken cancellationToken)
     {
+        process.Work.Expect(WorkId.OfLeader(ServiceName).Name);
         running = RunWhileLeaderAsync();
         raft.StopBeforeTransfer(StopAsync);
         return Task.CompletedTask;

@@ -13,6 +13,8 @@ internal interface IProcessEnvironment
     /// <summary>The clock for timeouts. It is not that of the application, which may be a fake.</summary>
     TimeProvider Time { get; }
 
+    WorkTracker Work { get; }
+
     /// <summary>Returns a new random id.</summary>
     Guid CreateId();
 
@@ -34,6 +36,8 @@ internal sealed class SystemProcess : IProcessEnvironment
     public string ProcessName => Name;
 
     public TimeProvider Time => TimeProvider.System;
+
+    public WorkTracker Work => WorkTracker.None;
 
     public Guid CreateId() => Guid.NewGuid();
 

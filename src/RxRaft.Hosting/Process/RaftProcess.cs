@@ -29,6 +29,8 @@ public sealed class RaftProcess : IDisposable
     /// <inheritdoc cref="IProcessEnvironment.ProcessName"/>
     internal string Name => environment.ProcessName;
 
+    internal WorkTracker Work => environment.Work;
+
     /// <summary>Returns a new random id. In a simulation, the seed repeats it.</summary>
     public Guid CreateId() => environment.CreateId();
 

@@ -61,7 +61,7 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
         {
             var ended = new TaskCompletionSource();
             var added = Runner.Add(new(
-                (partition, _, stop) => work(partition, stop),
+                (partition, _, stop) => services.RunAsync(GetId(partition), () => work(partition, stop)),
                 failure => ended.SetFromTask(failure is null ? Task.CompletedTask : Task.FromException(failure))));
             using var cancellation = cancellationToken.Register(added.Dispose);
             await ended.Task.ContinueInline();
@@ -96,7 +96,7 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
             };
 
             Task RunAsync(OwnedPartition partition, Func<bool> isHeld, CancellationToken stop) =>
-                forwarder.Run(() => work(partition), isHeld, stop);
+                services.RunAsync(GetId(partition), () => forwarder.Run(() => work(partition), isHeld, stop));
         }));
     }
 
@@ -112,6 +112,8 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
 
     /// <summary>Begins to leave the group, as <see cref="DisposeAsync"/> does, but does not wait.</summary>
     public void Dispose() => Runner.Leave();
+
+    private WorkId GetId(OwnedPartition partition) => new($"group:{Name}", TextFormat.Invariant($"partition {partition.Number}"));
 
     private void RequireWork(Delegate work)
     {

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using System.Reactive.Concurrency;
 using System.Reactive.Linq;
+using System.Threading.Tasks;
 using Microsoft.Extensions.Logging;
 
 namespace RxRaft.Hosting;
@@ -15,6 +16,8 @@ internal sealed record WorkerServices(
     /// <summary>Null in a client.</summary>
     public RaftHost? Host { get; init; }
 
+    public required WorkTracker Work { get; init; }
+
     /// <summary>Counts the runs that have failed; null without metrics.</summary>
     public Counter<long>? Failures { get; init; }
 
@@ -28,6 +31,9 @@ internal sealed record WorkerServices(
             failure is RaftRequestException { Failure: RequestFailure.Rejected, Cause: var cause } && isTemporary(cause)
                 ? Observable.Timer(WorkerSchedule.RetryBackoff, Scheduler)
                 : Observable.Throw<long>(failure)));
+
+    /// <summary>Calls work of the application that this process owns.</summary>
+    public Task RunAsync(WorkId work, Func<Task> run) => Work.RunAsync(work with { LeaseLifetime = Leases.Lifetime }, run);
 
     public void CountFailure(string group)
     {

@@ -233,6 +233,7 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     /// Run the cluster for some seconds afterwards: wall-clock timers of state machines that are due then fire. Waits of services for
     /// more than two minutes, on the injected <c>TimeProvider</c> or <c>IScheduler</c>, end earlier by this duration. Shorter waits,
     /// stopwatches, leases, <see cref="ApplyContext.ElapsedTime"/> and <see cref="Now"/> do not change. Rx's <c>Delay</c> uses a stopwatch.
+    /// The timeouts of <c>CancellationTokenSource</c> and <c>WaitAsync</c> do not change either.
     /// </remarks>
     /// <exception cref="ArgumentOutOfRangeException">The duration is negative.</exception>
     public void AdvanceWallClock(TimeSpan duration)

@@ -97,8 +97,8 @@ public sealed class CrashPointTest<TState, TCommand, TResult>(WorkloadDefinition
             var workload = StartWorkload(cluster, new SeededRandom(seed).Fork());
             cluster.Cluster.TryRunUntil(isOver, Duration);
             cluster.Cluster.Start();
-            WorkloadSwarm<TState, TCommand, TResult>.RequireRecovery(RecoveryTimeout, cluster, workload);
-            return WorkloadSwarm<TState, TCommand, TResult>.CheckClientHistory(workload) | workload.Failure | leaseCheck.Failure;
+            FinalChecks.RequireRecovery(RecoveryTimeout, cluster, workload);
+            return FinalChecks.CheckClientHistory(workload) | workload.Failure | leaseCheck.Failure;
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {

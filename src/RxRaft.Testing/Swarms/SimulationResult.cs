@@ -23,8 +23,7 @@ public sealed record SimulationResult
     public Option<CrashPoint> InjectedCrash { get; init; }
 
     /// <summary>
-    /// The full path of the <see cref="ClusterJournal"/> of a failed run, if one was written: see
-    /// <see cref="WorkloadSwarm{TState, TCommand, TResult}.FailureDirectory"/>.
+    /// The full path of the <see cref="ClusterJournal"/> of a failed run, if one was written.
     /// </summary>
     internal Option<string> FailureFile { get; init; }
 

@@ -21,7 +21,8 @@ internal sealed record LeaderWorkServices(
 /// <param name="scheduler">Starts tasks.</param>
 /// <param name="observers">Subscribes to observables, and unsubscribes.</param>
 /// <param name="report">Submits an input to the node.</param>
-internal sealed class LeaderWorkRunner(LeaderWorkServices services, IScheduler scheduler, ObserverScheduler observers, Action<Input> report)
+internal sealed class LeaderWorkRunner(
+    LeaderWorkServices services, IScheduler scheduler, ObserverScheduler observers, Action<Input> report, WorkTracker tracker)
 {
     private readonly Lock gate = new(), alarmGate = new();
     private Seq<LeaderWorkItem> workItems = [];
@@ -94,7 +95,8 @@ internal sealed class LeaderWorkRunner(LeaderWorkServices services, IScheduler s
     {
         var watch = new SingleAssignmentDisposable();
         LeaderWorkItem? workItem = null;
-        workItem = new(work, services)
+        var id = WorkId.OfLeader(work.Name);
+        workItem = new(work with { Run = (term, lost) => tracker.RunAsync(id, () => work.Run(term, lost)) }, services)
         {
             // On another thread, because this one may be ending the lease, and must not run a step of the node within that.
             OnHealthChanged = () => services.Timers.Schedule(UpdateAlarm),

@@ -18,6 +18,8 @@ internal sealed record HostHooks(INodeTelemetry Telemetry, Func<Task> Stop)
     /// <summary>Logs that a check cannot run in this program. If it is null, that goes to standard error.</summary>
     public Action<string>? LogMissingCheck { get; init; }
 
+    public WorkTracker Work { get; init; } = WorkTracker.None;
+
     /// <summary>The outboxes for which the application has handlers.</summary>
     public HandledOutbox[] Outboxes { get; init; } = [];
 }

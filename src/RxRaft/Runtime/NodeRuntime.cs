@@ -57,7 +57,7 @@ internal sealed class NodeRuntime : IDisposable
         Observers = new NodeObservers(bootTransition.State, now, Threads.Timers, Threads.Observers, ReportObserverFailure);
         LeaderWork = new LeaderWorkRunner(
             new(Observers.Leases, Threads.Timers, now, Threads.CancelLeaderWork, options.Host?.LogWorkFailure ?? WriteWorkFailure),
-            Threads.LeaderWork, Threads.Observers, Report);
+            Threads.LeaderWork, Threads.Observers, Report, options.Host?.Work ?? WorkTracker.None);
     }
 
     public RaftNodeOptions Options { get; }
@@ -164,6 +164,12 @@ internal sealed class NodeRuntime : IDisposable
                 Clients.Queue.Inputs),
             Messages: transport.Received.Select(Senders.RemoveUnknown),
             OperatorRequests: operatorInputs);
+    }
+
+    /// <summary>Reads the wall clock ahead of the next regular time. Only for simulations, which have a single thread.</summary>
+    public void CheckWallClock()
+    {
+        if (View.State.Clock.WallClockStart.IsSome && wallClock!.FindChange() is { } change) Report(change);
     }
 
     private IObservable<Input> WatchWallClock() => bootTransition.State.Clock.WallClockStart.IsSome

@@ -50,7 +50,7 @@ public sealed class CheckerTests
     [Fact]
     public void Restart_does_not_hide_leader_work_that_always_fails() =>
         AssertBreaks(RuleKind.Monitoring, "nothing is reported when nothing is wrong", swarm =>
-            swarm.WithCounter(register: raft => raft.AddLeaderService<FailingLeader>()));
+            swarm.WithCounter(register: raft => raft.AddLeaderService<FailingLeader>()).AllowErrors(nameof(IOException)));
 
     [Fact]
     public void Eventually_may_be_false_during_the_faults_and_within_its_limit() =>

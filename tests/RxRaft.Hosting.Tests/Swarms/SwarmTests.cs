@@ -84,6 +84,29 @@ public sealed class SwarmTests
     }
 
     [Fact]
+    public void Workload_chooses_from_the_same_catalogue()
+    {
+        var all = Swarm.Evaluate(seed: 1, swarm => swarm.WithWorkload(Workload));
+        var first = Faults.OfWorkloads.Single(fault => fault.Name == all.Faults[0]);
+
+        var fewer = Swarm.Evaluate(seed: 1, swarm => swarm.WithWorkload(Workload).Without(first));
+
+        Assert.Equal(all.Faults.Skip(1), fewer.Faults);
+        Assert.NotEqual(all.EffectCount, fewer.EffectCount);
+    }
+
+    [Fact]
+    public void Fault_of_hosts_is_refused_for_a_workload() =>
+        AssertRefused("needs WithNodes", swarm => swarm.WithWorkload(Workload).With(Faults.CrashLoop));
+
+    [Fact]
+    public void Fault_of_workloads_is_refused_for_hosts() =>
+        AssertRefused("needs WithWorkload", swarm => swarm.WithCounter().With(Faults.BusyLinks));
+
+    [Fact]
+    public void Empty_list_of_seeds_is_refused() => Assert.Throws<ArgumentException>(() => Swarm.Run([], swarm => swarm.WithCounter()));
+
+    [Fact]
     public void Swarm_without_nodes_is_refused() => AssertRefused("call WithNodes", swarm => swarm.WithCounterClients(1));
 
     [Fact]

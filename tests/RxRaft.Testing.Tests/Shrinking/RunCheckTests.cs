@@ -75,7 +75,7 @@ public sealed class RunCheckTests
     /// <remarks>Without membership changes: a failure that depends on one keeps all its events.</remarks>
     private static (ulong Seed, RecordedRun Run) FindFailingRun(Func<NodeState, Input, Transition> defect, string property) =>
         Enumerable.Range(1, 100).Select(seed => (ulong)seed)
-            .Where(seed => SwarmPlan.FromSeed(seed).Faults is { MembershipChanges: false, StorageLosses: false })
+            .Where(seed => !SwarmPlan.FromSeed(seed).Kinds.HasAny(Faults.MemberChange, Faults.LostDisk))
             .Select(seed => (Seed: seed, Recorded: Record(defect, seed)))
             .Where(each => each.Recorded.Result.Failure.Exists(failure => failure.Property == property))
             .Select(each => (each.Seed, each.Recorded.Run)).First();

@@ -18,7 +18,7 @@ public sealed class RecoveryTests
         store.Cluster.RunFor(TimeSpan.FromSeconds(1));
         if (hasCrashedNode) store.Cluster.Leader.IfSome(store.Cluster.Crash);
 
-        var exception = Record.Exception(() => WorkloadSwarm<StringMap, KeyValueCommand, Option<string>>.RequireRecovery(
+        var exception = Record.Exception(() => FinalChecks.RequireRecovery(
             TimeSpan.FromSeconds(5), store, workload));
 
         Assert.Equal(hasCrashedNode, exception is LivenessException);

@@ -43,7 +43,7 @@ public sealed class WorkloadSwarmTests
     public void False_alarm_is_a_failure(bool takesSnapshots, string alarm)
     {
         var seed = FindSeeds(plan => plan is { SerializerLossProbability: 0, Options.Configuration.Members.Count: 3 }
-            && !plan.Faults.FrozenStateMachines         // they compute no digests
+            && !plan.Kinds.Has(Faults.StalledApply)         // they compute no digests
             && plan.Options.Protocol.Snapshots.Entries < 25 == takesSnapshots
             && plan.Options.Protocol.StateCheckInterval.TotalSeconds < 3 != takesSnapshots).First();
         var definition = WorkloadDefinitions.KeyValue with { StateMachine = new NeverEqualStateMachine(), CheckDeterminism = false };

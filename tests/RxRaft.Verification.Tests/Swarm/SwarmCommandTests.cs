@@ -132,7 +132,7 @@ public sealed class SwarmCommandTests
     public void Summary_of_a_stopped_swarm_has_the_number_of_completed_runs()
     {
         using var output = new StringWriter { NewLine = "\n" };
-        SwarmReport.WriteSummary(output, SimulationSummary.Empty with { CompletedRuns = 7 }, runCount: 100, "seeds", wasStopped: true);
+        SimulationReport.WriteSummary(output, SimulationSummary.Empty with { CompletedRuns = 7 }, runCount: 100, "seeds", wasStopped: true);
 
         Assert.StartsWith("7 of 100 seeds in 0.", output.ToString(), StringComparison.Ordinal);
         Assert.Contains(", then stopped: ", output.ToString(), StringComparison.Ordinal);

@@ -117,7 +117,7 @@ internal sealed class Indexers
         {
             using var working = group.WhileOwner(partition => Observe(CreateWork(job, partition, CancellationToken.None)))
                 .Subscribe(_ => { });
-            await job.WaitAsync(TimeSpan.SecondsPerDay, end);
+            await job.WaitAsync(Timeout.InfiniteTimeSpan.TotalSeconds, end);
         }
         else
         {

@@ -22,7 +22,7 @@ internal sealed record Defect(
 
     public bool IsInNetwork => File.Split('/') is [_, _, "Links" or "Transport" or "Remote" or "Serving", ..];
 
-    public bool IsInSimulator => Project == "src/RxRaft.Testing";
+    public bool IsInSimulator => Project is "src/RxRaft.Testing" or "src/RxRaft.Hosting.Testing";
 
     public bool IsInParts =>
         File.Split('/') is [_, "RxRaft.DistributedLock", ..] or [_, _, "Leases" or "Work" or "Workers" or "Settings", ..];

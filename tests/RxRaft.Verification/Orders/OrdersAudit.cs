@@ -38,7 +38,7 @@ internal sealed class OrdersAudit
         if (orders.Count(order => order.Status == "Paid" && order.ChangedAt >= order.PayBy) is > 0 and var late)
             problems.Add($"{late} orders were paid after their deadline");
         if (orders.Count(order => order.ChangedAt < shop.StartedAt || order.ChangedAt > DateTimeOffset.UtcNow) is > 0 and var misdated)
-            problems.Add($"{misdated} orders have a date from the wrong clock");
+            problems.Add($"{misdated} orders have a time from the wrong clock");
         if (!orders.Any(order => order.Status == "Paid") || !orders.Any(order => order.Status == "Expired"))
             problems.Add("The run proves nothing: it needs both paid and expired orders");
     }

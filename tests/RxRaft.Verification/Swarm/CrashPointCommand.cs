@@ -35,7 +35,7 @@ internal sealed class CrashPointCommand(
             summary = summary.Add(RunPoints(options, each, points, options.TimeLimit - summary.Elapsed));
         }
 
-        SwarmReport.WriteSummary(output, summary, pointCount, "points", cancellationToken.IsCancellationRequested);
+        SimulationReport.WriteSummary(output, summary, pointCount, "points", cancellationToken.IsCancellationRequested);
         return summary.Failures.IsEmpty ? ExitCode.Success : ExitCode.Failure;
     }
 
@@ -45,7 +45,7 @@ internal sealed class CrashPointCommand(
         {
             if (options.ShowTranscript) Transcript.Describe(cluster, messages: true).Subscribe(output.WriteLine);
         });
-        SwarmReport.WriteResult(output, result);
+        SimulationReport.WriteResult(output, result);
         return result.Failure.IsSome ? ExitCode.Failure : ExitCode.Success;
     }
 
@@ -65,7 +65,7 @@ internal sealed class CrashPointCommand(
                 {
                     var point = FormatArgument(result.InjectedCrash.IfNone(default(CrashPoint)));
                     progress.Clear();
-                    SwarmReport.WriteFailure(output, result, $"--crash-points --point {point} --transcript");
+                    SimulationReport.WriteFailure(output, result, $"--crash-points --point {point} --transcript");
                 }
 
                 progress.Update(current);

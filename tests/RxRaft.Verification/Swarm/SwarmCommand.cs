@@ -68,18 +68,18 @@ internal sealed class SwarmCommand(TextWriter output, bool isTerminal, Cancellat
     private int RunSeed(SwarmOptions options, ulong seed)
     {
         var result = Simulate(options, seed);
-        SwarmReport.WriteResult(output, result);
+        SimulationReport.WriteResult(output, result);
         return result.Failure.IsSome ? ExitCode.Failure : ExitCode.Success;
     }
 
     private int Shrink(ulong seed)
     {
         var result = Simulate(seed, onCreated: null);
-        SwarmReport.WriteResult(output, result);
+        SimulationReport.WriteResult(output, result);
         if (result.Failure.Case is not SimulationFailure failure) return ExitCode.Success;
 
         WorkloadSwarm.Shrink(seed).Match(
-            shrunk => SwarmReport.WriteShrunkFailure(output, failure, shrunk),
+            shrunk => SimulationReport.WriteShrunkFailure(output, failure, shrunk),
             () => output.WriteLine("Cannot shrink this failure: the recorded events alone do not reproduce it"));
         return ExitCode.Failure;
     }
@@ -112,7 +112,7 @@ internal sealed class SwarmCommand(TextWriter output, bool isTerminal, Cancellat
                 {
                     failureCount = current.Failures.Count;
                     progress.Clear();
-                    SwarmReport.WriteFailure(output, result, "--transcript");
+                    SimulationReport.WriteFailure(output, result, "--transcript");
                     if (options.StopAtFirstFailure) cancellation.Cancel();
                 }
 
@@ -120,7 +120,7 @@ internal sealed class SwarmCommand(TextWriter output, bool isTerminal, Cancellat
             },
             cancellation.Token);
         progress.Clear();
-        SwarmReport.WriteSummary(output, summary, seeds.Count, "seeds", cancellation.IsCancellationRequested);
+        SimulationReport.WriteSummary(output, summary, seeds.Count, "seeds", cancellation.IsCancellationRequested);
         return summary.Failures.IsEmpty ? ExitCode.Success : ExitCode.Failure;
     }
 }

@@ -3,10 +3,11 @@ using Microsoft.Extensions.DependencyInjection;
 using RxRaft;
 using RxRaft.Testing;
 using Xunit;
+using Xunit.Abstractions;
 
 namespace Service._1.Tests;
 
-public sealed class CounterTests
+public sealed class CounterTests(ITestOutputHelper output)
 {
     [Fact]
     public void Count_survives_a_crash_of_the_leader()
@@ -24,16 +25,19 @@ public sealed class CounterTests
     }
 
     // Each seed has other crashes, pauses, cut links and restarts. A failure tells which of them matter.
-    [Theory]
-    [InlineData(1), InlineData(2), InlineData(3)]
-    public void Counter_works_whatever_fails(ulong seed) => Swarm.Run(seed, swarm =>
+    [Fact]
+    public void Counter_works_whatever_fails()
     {
-        var counts = new List<long>();
-        swarm.WithNodes(services => services.AddRaft(_ => { }, new CounterStateMachine()))
-            .WithRequests(async services => counts.Add(await IncrementAsync(services)))
-            .Always("no count is given out twice", () => counts.Distinct().Count() == counts.Count)
-            .Eventually("100 visits are counted", () => counts.Count >= 100, within: TimeSpan.FromMinutes(2));
-    });
+        var report = Swarm.Run([1, 2, 3], swarm =>
+        {
+            var counts = new List<long>();
+            swarm.WithNodes(services => services.AddRaft(_ => { }, new CounterStateMachine()))
+                .WithRequests(async services => counts.Add(await IncrementAsync(services)))
+                .Always("no count is given out twice", () => counts.Distinct().Count() == counts.Count)
+                .Eventually("100 visits are counted", () => counts.Count >= 100, within: TimeSpan.FromMinutes(2));
+        });
+        output.WriteLine($"{report}");      // which work has run, and which faults have hit it
+    }
 
     private static Task<long> IncrementAsync(IServiceProvider services) =>
         services.GetRequiredService<IRaftClient<CounterState, Increment, long>>().ProposeAsync(new Increment("visits"));

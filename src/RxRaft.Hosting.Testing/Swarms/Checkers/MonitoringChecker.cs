@@ -70,7 +70,8 @@ internal sealed class MonitoringChecker
 
     private void Fail(Rule rule, TimeSpan breach)
     {
-        string[] sentences = [$"it was false for {RunTrace.Format(breach)}, and no report says so.", rule.Describe(), monitoring.Describe()];
+        string[] sentences =
+            [$"it was false for {RunTrace.Format(breach)}, and no report says so.", rule.Describe(), monitoring.Describe()];
         run.Trace.Fail(RuleKind.Monitoring, rule.Name, string.Join(' ', sentences.Where(sentence => sentence != "")));
     }
 }

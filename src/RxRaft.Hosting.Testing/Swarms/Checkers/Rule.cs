@@ -20,6 +20,8 @@ internal sealed class Rule
     /// <summary>The last time at which it was seen to hold.</summary>
     public TimeSpan HeldAt { get; private set; }
 
+    public bool HasHeld => HeldAt > TimeSpan.Zero;
+
     /// <summary>Says what is wrong while the rule does not hold.</summary>
     public string Describe()
     {

@@ -3,6 +3,8 @@ namespace RxRaft.Testing;
 /// <summary>A kind of fault, or a procedure of an operator, that a seed may choose. <see cref="Faults"/> has the built-in ones.</summary>
 public sealed record Fault
 {
+    private readonly double? targetedWeight;
+
     /// <summary>Creates a fault of the application, such as a store that is down. It usually takes 1 to 25 s.</summary>
     /// <param name="name">Its name in traces and statistics.</param>
     /// <param name="begin">Breaks a fake, and passes the repair to <see cref="Incident.OnEnd"/>.</param>
@@ -32,6 +34,19 @@ public sealed record Fault
         init => field = value > 0 ? value : throw new ArgumentOutOfRangeException(nameof(Weight), value, "It must be above 0");
     } = 1;
 
+    /// <summary>How likely it begins at a wait of the application's work, relative to other faults; 0 for never.</summary>
+    /// <exception cref="ArgumentOutOfRangeException">It is negative, or not finite.</exception>
+    /// <remarks>
+    /// By default 2 for your own faults. It is 6 for a pause, 3 for a kill, 1 for an isolation and a stop, and 0 for the other built-in
+    /// faults. The procedures of the operator ignore it.
+    /// </remarks>
+    public double TargetedWeight
+    {
+        get => targetedWeight ?? (IsBuiltIn ? 0 : 2);
+        init => targetedWeight = value >= 0 && double.IsFinite(value) ? value
+            : throw new ArgumentOutOfRangeException(nameof(TargetedWeight), value, "It must be 0 or more");
+    }
+
     /// <summary>The alarms whose remedy is to end this fault, such as <see cref="AlarmKind.OutboxStuck"/>. By default none.</summary>
     public IReadOnlyList<AlarmKind> Alarms { get; init; } = [];
 
@@ -39,6 +54,11 @@ public sealed record Fault
 
     /// <summary>Whether <see cref="Begin"/> is the whole fault, and advances the time. An operator does one at a time.</summary>
     internal bool IsProcedure { get; init; }
+
+    internal bool IsBuiltIn => Begin.Method.Module == typeof(Fault).Module;
+
+    /// <summary>Whether only a swarm without hosts can inject it.</summary>
+    internal bool NeedsWorkload { get; init; }
 
     internal bool NeedsSpareNode { get; init; }
 

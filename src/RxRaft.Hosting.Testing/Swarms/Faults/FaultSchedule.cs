@@ -9,6 +9,7 @@ internal sealed class FaultSchedule(SwarmRun run, List<PlannedFault> plan)
 
     private readonly Queue<PlannedFault> faults =
         new(plan.Where(planned => planned is { Phase: FaultPhase.Main, Fault.IsProcedure: false }));
+    private readonly TargetedFaults targeted = new(run);
     private TimeSpan? start;
     private TimeSpan? operatorIdleSince = TimeSpan.Zero;
 
@@ -23,7 +24,7 @@ internal sealed class FaultSchedule(SwarmRun run, List<PlannedFault> plan)
         operatorIdleSince ?? run.Now, (last, incident) => Durations.Max(last, incident.IsActive ? incident.StartedAt : incident.OverAt));
 
     /// <summary>Whether faults that are due must wait for the end of the current procedure.</summary>
-    private bool IsSuspended { get; set; }
+    public bool IsSuspended { get; private set; }
 
     private Site Site => run.Site;
 
@@ -32,17 +33,41 @@ internal sealed class FaultSchedule(SwarmRun run, List<PlannedFault> plan)
     /// <summary>Advances the time until all faults have begun, and only those that last are left.</summary>
     public void Play()
     {
+        targeted.Play(plan.Where(planned => planned.Phase == FaultPhase.TargetedAlone));
         start = run.Now;
         PlayExtras(FaultPhase.First);
+        targeted.Start(plan.Where(planned => planned.Phase == FaultPhase.Targeted));
         foreach (var procedure in plan.Where(planned => planned is { Phase: FaultPhase.Main, Fault.IsProcedure: true }))
         {
             run.WaitUntil(() => HasCome(procedure.At), NoLimit);
             Perform(procedure);
         }
-        run.WaitUntil(() => HasCome(MinLength) && faults.Count == 0 && HaveShortOnesEnded(), NoLimit);
+        run.WaitUntil(() => HasCome(MinLength) && faults.Count == 0, NoLimit);
+        targeted.Stop();
+        WaitForShortOnes();
         EndAll(incident => incident.Fault == Faults.TargetedAtRaft);
         PlayExtras(FaultPhase.Last);
     }
+
+    /// <summary>Waits for the time of a fault of a long run, and begins it.</summary>
+    /// <returns>Whether liveness can be checked while it lasts.</returns>
+    public bool BeginRepeated(PlannedFault planned)
+    {
+        run.WaitUntil(() => HasCome(planned.At), NoLimit);
+        Begin(planned);
+        return planned.Fault.CanLast && planned.Fault != Faults.TargetedAtRaft && LeavesEnoughHealthy(Active);
+    }
+
+    /// <summary>Begins a fault at a process, or in the whole cluster if it has no targets.</summary>
+    /// <param name="occasion">Added to its line in the trace.</param>
+    /// <returns>Null if that process cannot have it now.</returns>
+    public Incident? BeginAt(PlannedFault planned, SwarmProcess process, string occasion) => planned.Fault.Targets switch
+    {
+        null => Begin(planned, target: null, new(planned.Seed), occasion),
+        var isTarget => process.IsDeployed && isTarget(process) ? Begin(planned, process, new(planned.Seed), occasion) : null,
+    };
+
+    public void WaitForShortOnes() => run.WaitUntil(() => Active.TrueForAll(incident => incident.Duration is null), NoLimit);
 
     /// <returns>Whether the plan has any such faults.</returns>
     public bool PlayExtras(FaultPhase phase)
@@ -52,7 +77,7 @@ internal sealed class FaultSchedule(SwarmRun run, List<PlannedFault> plan)
         {
             if (planned.Fault.IsProcedure) Perform(planned);
             else Begin(planned);
-            run.WaitUntil(HaveShortOnesEnded, NoLimit);
+            WaitForShortOnes();
             run.Wait(RemainingAftermath);
         }
         return extras is not [];
@@ -81,11 +106,12 @@ internal sealed class FaultSchedule(SwarmRun run, List<PlannedFault> plan)
             else incident.OnTick?.Invoke();
         }
         while (!IsSuspended && faults.TryPeek(out var next) && HasCome(next.At)) Begin(faults.Dequeue());
+        targeted.Tick();
     }
 
     /// <summary>Heals a majority of the nodes, and one client of each group. Keeps the faults that allow this, oldest first.</summary>
     /// <returns>Whether any are left.</returns>
-    /// <remarks>As in the liveness mode of TigerBeetle's simulator: healing all would hide work that waits for an unhealthy process.</remarks>
+    /// <remarks>As in the liveness mode of TigerBeetle's simulator: healing all would hide work that waits for the others.</remarks>
     public bool HealMajority()
     {
         List<Incident> kept = [];
@@ -107,21 +133,21 @@ internal sealed class FaultSchedule(SwarmRun run, List<PlannedFault> plan)
 
     public void EndAll(Predicate<Incident> match) => Active.FindAll(match).ForEach(incident => incident.End());
 
-    private bool HaveShortOnesEnded() => Active.TrueForAll(incident => incident.Duration is null);
-
     private bool HasCome(TimeSpan time) => run.Now >= start + time;
 
     private bool LeavesEnoughHealthy(List<Incident> incidents)
     {
         var unhealthyVoters = Site.Members.Count(node => incidents.Exists(incident => incident.Target == node));
         var healthy = Site.Deployed.FindAll(process => !incidents.Exists(incident => incident.Affects(process)));
-        return 2 * unhealthyVoters < Site.Members.Count && Site.Deployed.All(process => healthy.Exists(other => other.Group == process.Group));
+        return 2 * unhealthyVoters < Site.Members.Count
+            && Site.Deployed.All(process => healthy.Exists(other => other.Group == process.Group));
     }
 
     private void Perform(PlannedFault procedure)
     {
         var incident = new Incident(run, procedure, target: null, new(procedure.Seed));
         Site.Incidents.Add(incident);
+        Site.Work.OnFault(incident);
         run.Trace.Add($"{incident}");
         Operate(() => procedure.Fault.Begin(incident));
         incident.End();
@@ -132,16 +158,21 @@ internal sealed class FaultSchedule(SwarmRun run, List<PlannedFault> plan)
     {
         var random = new SeededRandom(planned.Seed);
         var target = ChooseTarget(planned, random.Fork());
-        if (target is null && planned.Fault.Targets is not null) return;
+        if (target is not null || planned.Fault.Targets is null) Begin(planned, target, random, occasion: "");
+    }
 
+    private Incident? Begin(PlannedFault planned, SwarmProcess? target, SeededRandom random, string occasion)
+    {
         // The end of the first would also undo the second.
-        if (Active.Exists(other => other.Fault == planned.Fault && other.Target == target)) return;
+        if (Active.Exists(other => other.Fault == planned.Fault && other.Target == target)) return null;
 
         var role = target is not null && target == Site.Leader ? ", the leader" : "";
         var incident = new Incident(run, planned, target, random);
         Site.Incidents.Add(incident);
+        Site.Work.OnFault(incident);
         planned.Fault.Begin(incident);
-        run.Trace.Add(incident.Detail == "" ? $"{incident}{role}" : $"{incident}{role}: {incident.Detail}");
+        run.Trace.Add(incident.Detail == "" ? $"{incident}{role}{occasion}" : $"{incident}{role}{occasion}: {incident.Detail}");
+        return incident;
     }
 
     /// <remarks>Each process gets a random rank, so that the choice seldom changes when other faults are left out.</remarks>

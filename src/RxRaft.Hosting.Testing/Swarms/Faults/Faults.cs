@@ -10,10 +10,12 @@ public static class Faults
     public static Fault Crash { get; } = new("crash", MachineFaults.Crash) { Targets = _ => true, CanLast = true, Alarms = Unreachable };
 
     /// <summary>A process is killed, and its machine closes its connections.</summary>
-    public static Fault Kill { get; } = new("kill", MachineFaults.Kill) { Targets = _ => true, CanLast = true, Alarms = Unreachable };
+    public static Fault Kill { get; } =
+        new("kill", MachineFaults.Kill) { Targets = _ => true, CanLast = true, TargetedWeight = 3, Alarms = Unreachable };
 
     /// <summary>A process shuts down gracefully, and stays down for a while.</summary>
-    public static Fault Stop { get; } = new("stop", MachineFaults.Stop) { Targets = _ => true, CanLast = true, Alarms = Unreachable };
+    public static Fault Stop { get; } =
+        new("stop", MachineFaults.Stop) { Targets = _ => true, CanLast = true, TargetedWeight = 1, Alarms = Unreachable };
 
     /// <summary>A node crashes between two effects of a step, or in a write.</summary>
     public static Fault CrashWithinStep { get; } = new("crash within a step", MachineFaults.CrashWithinStep);
@@ -37,6 +39,7 @@ public static class Faults
         Targets = process => process is { IsRunning: true, IsPaused: false },
         CanLast = true,
         Weight = 10,        // no other fault shows a store that ignores fencing tokens
+        TargetedWeight = 6,
         Alarms = Unreachable,
     };
 
@@ -45,8 +48,14 @@ public static class Faults
         new("suspend", MachineFaults.Suspend) { Targets = process => process is { IsNode: true, IsRunning: true, IsPaused: false } };
 
     /// <summary>A process is cut off from all others.</summary>
-    public static Fault Isolation { get; } =
-        new("isolation", MachineFaults.Isolate) { Targets = _ => true, CanLast = true, Weight = 2, Alarms = Unreachable };
+    public static Fault Isolation { get; } = new("isolation", MachineFaults.Isolate)
+    {
+        Targets = _ => true,
+        CanLast = true,
+        Weight = 2,
+        TargetedWeight = 1,
+        Alarms = Unreachable,
+    };
 
     /// <summary>Every few seconds, a process is cut off for about a second, or loses its connections between clients and nodes.</summary>
     public static Fault FlappingNetwork { get; } = new("flapping network", MachineFaults.Flap) { Targets = _ => true, Weight = 2 };
@@ -126,7 +135,8 @@ public static class Faults
     };
 
     /// <summary>One process gets 1,000 to 3,000 requests at once, while each command takes 6 ms at every node.</summary>
-    public static Fault Burst { get; } = new("burst of requests", MachineFaults.SendBurst) { IsPossible = swarm => swarm.Requests is not [] };
+    public static Fault Burst { get; } =
+        new("burst of requests", MachineFaults.SendBurst) { IsPossible = swarm => swarm.Requests is not [] };
 
     /// <summary>The operator transfers the leadership, mostly to a node that has led before or has had a fault.</summary>
     public static Fault LeadershipTransfer { get; } = new("leadership transfer", incident => incident.Run.Operator.Transfer(incident))
@@ -192,6 +202,27 @@ public static class Faults
     /// <summary>The operator restores a backup as a clone beside the cluster. See <see cref="Swarm.AlwaysInClone"/>.</summary>
     public static Fault Clone { get; } = new("clone", Disasters.Clone) { IsProcedure = true };
 
+    /// <summary>The leader refuses connections, because it was killed or is behind a faulty proxy. Only for a workload.</summary>
+    public static Fault RefusedConnections { get; } = CreateForWorkloads("refused connections");
+
+    /// <summary>The links of a node deliver nothing for up to 1.5 s, but are reported as busy. Only for a workload.</summary>
+    public static Fault BusyLinks { get; } = CreateForWorkloads("busy links");
+
+    /// <summary>Nodes are restarted with other timeouts, some at a time. Only for a workload.</summary>
+    public static Fault TimeoutChange { get; } = CreateForWorkloads("timeout change");
+
+    /// <summary>New members, and some others, are restarted with a list of all nodes. Only for a workload.</summary>
+    public static Fault ScaleUp { get; } = CreateForWorkloads("scale-up");
+
+    /// <summary>Members, often a majority, start on blank disks, and later get their own back. Only for a workload.</summary>
+    public static Fault DetachedDisks { get; } = CreateForWorkloads("detached disks");
+
+    /// <summary>A <see cref="LostDisk"/> is replaced by an old image of itself. Only for a workload.</summary>
+    public static Fault OutdatedDisk { get; } = CreateForWorkloads("outdated disk");
+
+    /// <summary>Nodes are restarted with a later version of RxRaft, some at a time. Only for a workload.</summary>
+    public static Fault LibraryUpgrade { get; } = CreateForWorkloads("library upgrade");
+
     /// <summary>The faults of a new swarm: those that lose no data, and need no second release.</summary>
     public static IReadOnlyList<Fault> Default { get; } =
     [
@@ -201,11 +232,22 @@ public static class Faults
         FlappingNetwork, AllDisksFull, FailedTransfer, DamagedLog, TargetedAtRaft, Hiccup,
     ];
 
-    /// <summary>All built-in faults except <see cref="RollbackWithoutLimit"/>, which is a mistake with most releases.</summary>
+    /// <summary>All faults for hosts except <see cref="RollbackWithoutLimit"/>, which is a mistake with most releases.</summary>
     public static IReadOnlyList<Fault> All { get; } =
     [
         .. Default, Burst, RevokedLease, Upgrade, Rollback, Restore, Recovery, Clone,
     ];
+
+    /// <summary>The faults of <see cref="Swarm.WithWorkload"/>. There they last for moments, and their weights do not count.</summary>
+    public static IReadOnlyList<Fault> OfWorkloads { get; } =
+    [
+        Isolation, OneWayCut, Crash, CrashWithinStep, Pause, Upgrade, Stop, Suspend, FullDisk, SlowDisk, DamagedSnapshot,
+        StalledApply, MemberChange, LeadershipTransfer, LostDisk, RefusedConnections, BusyLinks, TimeoutChange,
+        ScaleUp, DetachedDisks, OutdatedDisk, LibraryUpgrade,
+    ];
+
+    /// <remarks>The <see cref="FaultInjector"/> has its action.</remarks>
+    private static Fault CreateForWorkloads(string name) => new(name, _ => { }) { NeedsWorkload = true };
 
     private static bool HasThreeNodes(SwarmDefinition swarm) => swarm.Nodes!.Count >= 3;
 }

@@ -3,11 +3,14 @@ using RxRaft.Protocol;
 namespace RxRaft.Testing;
 
 /// <summary>A fault that a seed has chosen. Its process is chosen when it begins, because the leader is not known before.</summary>
-/// <param name="At">The time since all processes have started.</param>
+/// <param name="At">The time since the start of the main phase.</param>
 /// <param name="Duration">Null if it lasts until it is healed.</param>
 internal sealed record PlannedFault(Fault Fault, TimeSpan At, TimeSpan? Duration, ulong Seed)
 {
-    private const int MaxKinds = 7, MaxRepetitions = 3;
+    private const int MaxKinds = 7, MaxRepetitions = 3, TargetedAlone = 8, TargetedWithOthers = 4;
+
+    /// <summary>In a long run, how much likelier a fault of the application is repeated than one of the many built-in ones.</summary>
+    private const double OwnFaultFactor = 20;
 
     /// <summary>What many seeds get in addition, because it costs little and shows what the other faults would hide.</summary>
     private static readonly (Fault Fault, FaultPhase Phase, double Probability, int? Seconds)[] Extras =
@@ -27,7 +30,7 @@ internal sealed record PlannedFault(Fault Fault, TimeSpan At, TimeSpan? Duration
     /// <summary>Its position in the whole plan.</summary>
     public int Number { get; private init; }
 
-    /// <summary>Its time has a meaning only in the main phase.</summary>
+    /// <summary>Its time has a meaning only in the phases <c>Main</c> and <c>Repeated</c>.</summary>
     public FaultPhase Phase { get; private init; }
 
     /// <summary>How likely it goes for the leader. Otherwise all processes have the same chance.</summary>
@@ -35,8 +38,11 @@ internal sealed record PlannedFault(Fault Fault, TimeSpan At, TimeSpan? Duration
 
     /// <summary>Returns the plan of a seed, in the order of time.</summary>
     /// <remarks>Each kind has its own random numbers. So a new kind changes only the plans that choose it.</remarks>
-    public static List<PlannedFault> Choose(ulong seed, SwarmDefinition definition)
+    public static List<PlannedFault> Choose(Swarm swarm)
     {
+        var (seed, definition) = (swarm.Seed, swarm.Definition);
+        var repeatable = definition.Faults.FindAll(fault => fault.IsPossible(definition) && !fault.IsProcedure);
+        var targeted = repeatable.FindAll(fault => fault.TargetedWeight > 0);
         var kindCount = 1 + CreateRandom(seed, "").NextInt(MaxKinds);
         return [.. definition.Faults
             .Where(fault => fault.IsPossible(definition))
@@ -46,6 +52,9 @@ internal sealed record PlannedFault(Fault Fault, TimeSpan At, TimeSpan? Duration
             .SelectMany(kind => ChooseTimes(kind.Fault, kind.Random.Fork()))
             .OrderBy(planned => planned.At)
             .Concat(ChooseExtras(seed, definition))
+            .Concat(ChooseTargeted(CreateRandom(seed, "targeted"), targeted))
+            .Concat(ChooseFinal(CreateRandom(seed, "final"), targeted.FindAll(fault => !fault.IsBuiltIn)))
+            .Concat(swarm.IsLong ? ChooseRepeated(CreateRandom(seed, "long"), repeatable) : [])
             .Select((planned, number) => planned with { Number = number })];
     }
 
@@ -56,6 +65,57 @@ internal sealed record PlannedFault(Fault Fault, TimeSpan At, TimeSpan? Duration
         where fault.IsPossible(definition) && random.NextBool(extra.Probability)
         let duration = extra.Seconds * TimeSpan.FromSeconds(1)
         select new PlannedFault(fault, At: default, duration, random.NextUInt64()) { Phase = extra.Phase };
+
+    /// <remarks>Some seeds have none, because they would hide what takes a long time without a change of the owner.</remarks>
+    private static IEnumerable<PlannedFault> ChooseTargeted(SeededRandom random, List<Fault> faults)
+    {
+        if (faults is [] || random.NextBool(0.1)) yield break;
+
+        for (var number = 0; number < TargetedAlone + TargetedWithOthers; number++)
+        {
+            var fault = Draw(random, faults, fault => fault.TargetedWeight);
+            var duration = TimeSpan.FromSeconds(random.NextBetween(1, 6));
+            var phase = number < TargetedAlone ? FaultPhase.TargetedAlone : FaultPhase.Targeted;
+            yield return new(fault, At: default, duration, random.NextUInt64()) { Phase = phase };
+        }
+    }
+
+    /// <summary>Ends most runs with a fault of the application. After the earlier ones, a restart may have repaired the damage.</summary>
+    private static IEnumerable<PlannedFault> ChooseFinal(SeededRandom random, List<Fault> faults)
+    {
+        if (faults is [] || random.NextBool(0.3)) yield break;
+
+        var fault = Draw(random, faults, fault => fault.TargetedWeight);
+        var duration = TimeSpan.FromSeconds(random.NextBetween(5, 25));
+        yield return new(fault, At: default, duration, random.NextUInt64()) { Phase = FaultPhase.AfterCheck };
+    }
+
+    /// <remarks>At most two kinds, because a restart would wipe out what the others build up over time.</remarks>
+    private static IEnumerable<PlannedFault> ChooseRepeated(SeededRandom random, List<Fault> faults)
+    {
+        if (faults is []) yield break;
+
+        Fault[] kinds = [DrawKind(), DrawKind()];
+        if (random.NextBool(0.5)) kinds = kinds[..1];
+        var end = DrawMinutes(60, 90);
+        for (var at = DrawMinutes(5, 10); ; at += DrawMinutes(2, 8))
+        {
+            var fault = kinds[random.NextInt(kinds.Length)];
+            var duration = fault.CanLast && random.NextBool(0.25) ? DrawMinutes(15, 30) : DrawMinutes(0.3, 2);
+            yield return new(fault, at, duration, random.NextUInt64()) { Phase = FaultPhase.Repeated };
+
+            at += duration;
+            if (at >= end) yield break;
+        }
+
+        Fault DrawKind() => Draw(random, faults, fault => fault.IsBuiltIn ? fault.Weight : OwnFaultFactor * fault.Weight);
+
+        TimeSpan DrawMinutes(double min, double max) => TimeSpan.FromMinutes(random.NextBetween(min, max));
+    }
+
+    /// <summary>Draws a fault with a chance in proportion to its weight (Efraimidis and Spirakis, 2006).</summary>
+    private static Fault Draw(SeededRandom random, List<Fault> faults, Func<Fault, double> getWeight) =>
+        faults.MaxBy(fault => Math.Log(random.NextBetween(0, 1)) / getWeight(fault))!;
 
     private static SeededRandom CreateRandom(ulong seed, string name) =>
         new(name.Aggregate(Randomness.Mix(~seed), (hash, letter) => Randomness.Mix(hash ^ letter)));
@@ -86,4 +146,13 @@ internal enum FaultPhase
 
     /// <summary>Some damage shows only when a leader becomes unhealthy, when a node leads again, or when a lease has to expire.</summary>
     AfterCheck,
+
+    /// <summary>At waits of the work, before all other faults, which could keep the next owner from taking over.</summary>
+    TargetedAlone,
+
+    /// <summary>At waits of the work, during the main phase. See <see cref="TargetedFaults"/>.</summary>
+    Targeted,
+
+    /// <summary>The hour or two at the end of a long run, with one fault at a time.</summary>
+    Repeated,
 }

@@ -11,7 +11,8 @@ namespace RxRaft.Hosting;
 internal delegate IOutboxRunner OutboxFactory(RaftNode node, OutboxReports reports, HostedOutboxes host);
 
 /// <summary>The outboxes of a host's node, with their scopes and their log.</summary>
-internal sealed class HostedOutboxes(IEnumerable<OutboxFactory> factories, IServiceScopeFactory scopes, ILoggerFactory loggerFactory)
+internal sealed class HostedOutboxes(
+    IEnumerable<OutboxFactory> factories, IServiceScopeFactory scopes, ILoggerFactory loggerFactory, IProcessEnvironment process)
 {
     private readonly ILogger logger = loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory);
     private readonly ReportLimit logLimit = new(maxReportsPerPeriod: 10, TimeSpan.FromSeconds(10));
@@ -38,8 +39,9 @@ internal sealed class HostedOutboxes(IEnumerable<OutboxFactory> factories, IServ
     public IEnumerable<OutboxMeasurement> Measure() => runners.Select(runner => runner.Measure()).OfType<OutboxMeasurement>();
 
     public Task HandleAsync<TItem, THandler>(OutboxItem<TItem> item, long fencingToken, CancellationToken cancellationToken)
-        where THandler : IOutboxHandler<TItem> =>
-        scopes.RunAsync<THandler>(handler => handler.HandleAsync(item, fencingToken, cancellationToken));
+        where THandler : IOutboxHandler<TItem> => process.Work.RunAsync(
+        new($"outbox:{typeof(THandler).Name}") { LeaseLifetime = TimeSpan.Zero },
+        () => scopes.RunAsync<THandler>(handler => handler.HandleAsync(item, fencingToken, cancellationToken)));
 
     /// <remarks>When a receiver is down, a whole backlog fails at once.</remarks>
     public void LogFailure(string key, int attempt, Exception failure)

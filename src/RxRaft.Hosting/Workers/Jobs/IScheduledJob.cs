@@ -16,7 +16,7 @@ public interface IScheduledJob
     Task ExecuteAsync(JobRun run, CancellationToken cancellationToken);
 }
 
-/// <summary>One attempt of a job. Its dates are in UTC.</summary>
+/// <summary>One attempt of a job. Its times are in UTC.</summary>
 /// <param name="Occurrence">The time in the schedule. It is the same in each attempt, so use it instead of the clock.</param>
 /// <param name="FencingToken">Above those of all earlier attempts of this job, also after a restore. Store it in 64 bits.</param>
 /// <param name="Attempt">Counts the attempts of this occurrence, from 1. It also counts those that ended before they could begin.</param>

@@ -37,7 +37,7 @@ internal sealed class JobSchedule
     /// <summary>Such as <c>Europe/Berlin 0 3 * * *</c>.</summary>
     public string Text { get; }
 
-    /// <summary>Returns the first occurrence after a date; the maximum if there is none.</summary>
+    /// <summary>Returns the first occurrence after a time; the maximum if there is none.</summary>
     public DateTimeOffset GetNext(DateTimeOffset after) =>
         expression.GetNextOccurrence(after, zone)?.ToUniversalTime() ?? DateTimeOffset.MaxValue;
 

@@ -42,7 +42,7 @@ internal sealed record JobState(string Schedule, DateTimeOffset Next)
         : Phase == JobPhase.Waiting ? this with { Phase = JobPhase.Due, OverdueAt = now + MaxStartDelay }
         : this with { Phase = JobPhase.Overdue };
 
-    /// <summary>Returns the date after which the next occurrence must be. A clock that goes back a little must not repeat a run.</summary>
+    /// <summary>Returns the time after which the next occurrence must be. A clock that goes back a little must not repeat a run.</summary>
     public DateTimeOffset GetPlanStart(DateTimeOffset now) =>
         Last is { Occurrence: var last } && last > now && last - now <= MaxClockError ? last : now;
 

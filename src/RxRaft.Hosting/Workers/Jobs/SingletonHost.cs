@@ -13,18 +13,22 @@ internal sealed class SingletonHost(IServiceProvider services, string group, Par
     public static SingletonHost ForService<T>(IServiceProvider services, string group) where T : ISingletonService
     {
         var scopes = services.GetRequiredService<IServiceScopeFactory>();
+        var workers = services.GetRequiredService<RaftWorkers>().Services;
         return new(services, group, new((owned, _, stop) => RunAsync(owned.FencingToken, stop), OnEnded: _ => { }));
 
-        Task RunAsync(long token, CancellationToken stop) => scopes.RunAsync<T>(service => service.ExecuteAsync(token, stop));
+        Task RunAsync(long token, CancellationToken stop) =>
+            workers.RunAsync(new(group), () => scopes.RunAsync<T>(service => service.ExecuteAsync(token, stop)));
     }
 
     public static SingletonHost ForJob<T>(IServiceProvider services, string group, JobSchedule schedule) where T : IScheduledJob
     {
         var scopes = services.GetRequiredService<IServiceScopeFactory>();
+        var workers = services.GetRequiredService<RaftWorkers>().Services;
         var runner = new JobRunner(
-            group, schedule, (run, stop) => scopes.RunAsync<T>(job => job.ExecuteAsync(run, stop)),
-            services.GetRequiredService<RaftWorkers>().Services, services.GetRequiredService<RaftProcess>().Time);
-        var work = new PartitionWork((owned, _, stop) => runner.RunAsync(owned, stop), OnEnded: _ => { });
+            group, schedule, (run, stop) => workers.RunAsync(new(group), () => scopes.RunAsync<T>(job => job.ExecuteAsync(run, stop))),
+            workers, services.GetRequiredService<RaftProcess>().Time);
+        var work = new PartitionWork(
+            (owned, _, stop) => workers.Work.RunAsync(work: null, () => runner.RunAsync(owned, stop)), OnEnded: _ => { });
         return new(services, group, work with { HasMadeProgress = () => runner.HasMadeProgress });
     }
 
@@ -32,6 +36,7 @@ internal sealed class SingletonHost(IServiceProvider services, string group, Par
     public Task StartAsync(CancellationToken cancellationToken)
     {
         var workers = services.GetRequiredService<RaftWorkers>();
+        workers.Services.Work.Expect(group);
         services.GetRequiredService<IHostApplicationLifetime>().ApplicationStarted
             .Register(() => workers.Join(group, partitions: 1).Runner.Add(work));
         return Task.CompletedTask;

@@ -19,15 +19,13 @@ internal sealed class FeatureUpgrade
 
     /// <param name="cluster">A cluster that has not started. It has the old program.</param>
     /// <param name="versions">The two programs.</param>
-    /// <param name="faultKinds">If members may leave, all nodes get the limit. Otherwise one member is enough.</param>
+    /// <param name="mayLoseMembers">If so, all nodes get the limit. Otherwise one member is enough.</param>
     /// <param name="random">Chooses the nodes, and when the limit is lifted.</param>
-    public FeatureUpgrade(SimulatedCluster cluster, IProgramVersions versions, FaultKinds faultKinds, SeededRandom random)
+    public FeatureUpgrade(SimulatedCluster cluster, IProgramVersions versions, bool mayLoseMembers, SeededRandom random)
     {
         (this.cluster, this.versions, this.random) = (cluster, versions, random);
         isHeldBack = random.NextBool(0.6);
-        limitedNodes = NodeSet.From(faultKinds.MembershipChanges || faultKinds.StorageLosses
-            ? cluster.Nodes
-            : cluster.Options.Configuration.Members.Take(1));
+        limitedNodes = NodeSet.From(mayLoseMembers ? cluster.Nodes : cluster.Options.Configuration.Members.Take(1));
         cluster.Events.Subscribe(simulationEvent =>
         {
             if (simulationEvent is SimulationEvent.Stepped(_, _, var before, var step)) OnStep(before, step.State);

@@ -58,7 +58,7 @@ public abstract class ChurnCampaign
     /// <returns>The number of installed snapshots.</returns>
     private protected int Run(string network, bool hasOperatorActions, Func<SimulatedClusterOptions, SimulatedClusterOptions> configure)
     {
-        var faultKinds = new FaultKinds { MembershipChanges = hasOperatorActions, LeadershipTransfers = hasOperatorActions };
+        var kinds = FaultSet.Basic.With(Faults.MemberChange, hasOperatorActions).With(Faults.LeadershipTransfer, hasOperatorActions);
         var (installedSnapshots, answers) = (0, 0);
         Campaign.RunEachSeed(network, (store, random) =>
         {
@@ -68,7 +68,7 @@ public abstract class ChurnCampaign
                 installedSnapshots += step.Reasons.Exists(reason => reason is Reason.SnapshotInstalled) ? 1 : 0;
                 ConfigurationChanges += step.State.Role is Role.Leader && !step.State.Configuration.Equals(before.Configuration) ? 1 : 0;
             });
-            var faultInjector = new FaultInjector(store.Cluster, random, faultKinds);
+            var faultInjector = new FaultInjector(store.Cluster, random, kinds);
             store.StartAndAwaitLeader();
             var workload = new Workload<StringMap, KeyValueCommand, Option<string>>(store, WorkloadDefinitions.KeyValue, random)
                 .StartClients(4);

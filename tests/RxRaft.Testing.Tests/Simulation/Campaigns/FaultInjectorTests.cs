@@ -16,7 +16,7 @@ public sealed class FaultInjectorTests
             cluster.Crash(node);
         });
 
-        new FaultInjector(cluster, new(1), new()).StopFaults();
+        new FaultInjector(cluster, new(1), FaultSet.Basic).StopFaults();
         cluster.RunFor(TimeSpan.FromSeconds(5));
 
         Assert.True(hasCrashed);

@@ -9,7 +9,7 @@ public sealed class StorageLossRecoveryTests
     public void Node_with_a_lost_disk_is_excluded_and_added_again()
     {
         var seeds = Enumerable.Range(1, 200).Select(seed => (ulong)seed)
-            .Where(seed => SwarmPlan.FromSeed(seed).Faults.StorageLosses).Take(12);
+            .Where(seed => SwarmPlan.FromSeed(seed).Kinds.Has(Faults.LostDisk)).Take(12);
         var (rejectedVotes, exclusions) = (0, 0);
         foreach (var result in seeds.Select(seed => KeyValueSwarm.Test.Run(seed)))
         {

@@ -13,7 +13,7 @@ internal sealed class BackgroundWorkRun
     /// <summary>One seed in this many has such a run in the swarm.</summary>
     private const ulong SeedsPerRun = 10;
 
-    /// <summary>No run lasts this long, so only a wrong clock makes such a date due.</summary>
+    /// <summary>No run lasts this long, so only a wrong clock makes such a timer due.</summary>
     private static readonly TimeSpan FarFuture = TimeSpan.FromMinutes(30);
 
     private readonly HistoricalScheduler scheduler = new(new DateTimeOffset(2030, 1, 1, 0, 0, 0, TimeSpan.Zero));
@@ -41,7 +41,7 @@ internal sealed class BackgroundWorkRun
                 CustomizeNode = node => AllowLeaderWork(full.Options.CustomizeNode(node)),
                 CheckDeterminism = false,
             },
-            Faults = full.Faults with { FeatureUpgrades = false, Shutdowns = false },
+            Kinds = full.Kinds.With(Faults.Upgrade, false).With(Faults.Stop, false),
         };
         outbox = new(random.Fork(), detail => Fail(OutboxCheck.Property, detail));
         stateMachine = new(outbox.OnJobAdded);
@@ -82,7 +82,7 @@ internal sealed class BackgroundWorkRun
     private StorageBackup RunOriginal()
     {
         using var cluster = CreateCluster(plan.Options);
-        var faults = new FaultInjector(cluster.Start(), random, plan.Faults);
+        var faults = new FaultInjector(cluster.Start(), random, plan.Kinds);
         StartClients(cluster);
         faults.Inject(plan.FaultCount / 2);
         var backup = cluster.BackUpStorage(Choose(cluster));
@@ -96,7 +96,7 @@ internal sealed class BackgroundWorkRun
     private void RunRestored(StorageBackup backup)
     {
         using var cluster = CreateCluster(plan.Options with { Origin = ClusterOrigin.Blank, NewMembers = [] });
-        if (plan.Faults.Upgrades) cluster.Nodes.Iter(cluster.Upgrade);
+        if (plan.Kinds.Has(Faults.LibraryUpgrade)) cluster.Nodes.Iter(cluster.Upgrade);
         var (node, isClone) = (Choose(cluster), random.NextBool(0.5));
         var restored = NewCluster.Create(backup.State.Log, backup.State.CurrentTerm, node, scheduler.Now, isClone, random.NextUInt64);
         cluster.RestoreStorage(node, backup with { State = restored });
@@ -104,7 +104,8 @@ internal sealed class BackgroundWorkRun
         using var check = cluster.Events.Subscribe(RequireMajorityForService);
 
         // The other nodes join meanwhile. Their disks are not attacked: at first, one node has the only copy.
-        var faults = new FaultInjector(cluster.Start(), random, new() { Pauses = true, LeadershipTransfers = true, Suspends = true });
+        var faults = new FaultInjector(
+            cluster.Start(), random, FaultSet.Basic.With(Faults.Pause).With(Faults.LeadershipTransfer).With(Faults.Suspend));
         StartClients(cluster);
         cluster.RunFor(random.NextBetween(TimeSpan.Zero, TimeSpan.FromSeconds(2)));
         faults.Inject(plan.FaultCount / 2);

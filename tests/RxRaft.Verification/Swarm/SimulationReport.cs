@@ -5,7 +5,7 @@ using static System.FormattableString;
 namespace RxRaft.Verification;
 
 /// <summary>Prints results of simulated runs.</summary>
-internal static class SwarmReport
+internal static class SimulationReport
 {
     /// <summary>Prints a failure in a line that starts with <c>FAILED seed</c>, and the command that repeats the run.</summary>
     /// <param name="output">Receives the lines.</param>

@@ -12,12 +12,16 @@ internal static class WorkloadRun
             cluster = created;
             if (log is not null) Transcript.Describe(created).Subscribe(log);
         });
-        return new(Explain, repeatWithout: _ => Run(test, seed, log: null))
+        return new(Explain, RepeatWithout)
         {
             Failures = [.. result.Failure.Map(Convert)],
+            Faults = test.CreatePlan(seed).Kinds.Names,
             Duration = result.VirtualTime,
             EffectCount = cluster!.EffectCount,
         };
+
+        SwarmResult RepeatWithout(IReadOnlyList<string> names) =>
+            Run(test with { AllowedFaults = [.. test.AllowedFaults.Where(fault => !names.Contains(fault.Name))] }, seed, log: null);
 
         SwarmFailure Convert(SimulationFailure failure)
         {

@@ -1,15 +1,19 @@
+using LanguageExt;
+using RxRaft.Protocol;
+using static LanguageExt.Prelude;
+
 namespace RxRaft.Testing;
 
 /// <summary>The plan of one run of a <see cref="WorkloadSwarm{TState, TCommand, TResult}"/>. It is derived from a seed.</summary>
 /// <param name="Options">The cluster with its settings, and the faults of network, storage and clocks.</param>
-/// <param name="Faults">The kinds of faults to inject.</param>
+/// <param name="Kinds">The kinds of faults to inject.</param>
 /// <param name="FaultCount">The number of faults to inject.</param>
 /// <param name="ClientCount">The number of clients.</param>
 /// <remarks>
 /// Groce et al., <i>Swarm Testing</i>, 2012: runs that each omit some kinds of faults find more defects than runs that all
 /// have a little of every kind.
 /// </remarks>
-internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Faults, int FaultCount, int ClientCount)
+internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultSet Kinds, int FaultCount, int ClientCount)
 {
     private static readonly int DefaultMaxSessions = Limits.Default.MaxSessions;
     private static readonly Seq<int> ClusterSizes = Seq(3, 5, 3, 5, 4, 7, 2, 6, 1);
@@ -34,22 +38,23 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
 
     /// <summary>The longest time in which the cluster must recover after the last fault.</summary>
     public TimeSpan RecoveryTimeout => TimeSpan.FromSeconds(3)
-        + 10 * Options.Protocol.MaxElectionTimeout * (Faults.TimeoutChanges ? DeploymentFaults.MaxTimeoutFactor : 1);
+        + 10 * Options.Protocol.MaxElectionTimeout * (Kinds.Has(Faults.TimeoutChange) ? DeploymentFaults.MaxTimeoutFactor : 1);
 
     /// <summary>Creates the plan of a seed. It is the same in every process.</summary>
     /// <remarks>The order of the random choices determines the plans of all seeds: a change gives other plans.</remarks>
     public static SwarmPlan FromSeed(ulong seed)
     {
         var random        = new SeededRandom(~seed);
-        var faultKinds    = AddMachineFaults(ChooseFaultKinds(random), seed);
+        var kinds    = AddMachineFaults(ChooseFaultKinds(random), seed);
         var size          = ClusterSizes[random.NextInt(ClusterSizes.Count)];
         var isStorageSlow = random.NextBool(0.3);
         var settings      = ChooseProtocol(random);
         var options       = SimulatedClusterOptions.Create(size, seed) with
         {
-            NewMembers    = faultKinds.MembershipChanges ? [.. CreateNewMembers(size, random.NextInt(3))] : [],
+            NewMembers    = kinds.Has(Faults.MemberChange) ? [.. CreateNewMembers(size, random.NextInt(3))] : [],
             Network       = ChooseNetworkFaults(random),
-            Storage       = (isStorageSlow ? StorageFaults.Slow : ChooseStorageFaults(random)) with { CanFillUp = faultKinds.FullDisks },
+            Storage       = (isStorageSlow ? StorageFaults.Slow : ChooseStorageFaults(random))
+                with { CanFillUp = kinds.Has(Faults.FullDisk) },
             MaxClockDrift = settings.ClockDriftBound,
             Protocol      = settings with
             {
@@ -60,7 +65,7 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
             CustomizeProtocol = ChooseProtocolCustomization(seed),
         };
         var (faultCount, clientCount) = (6 + random.NextInt(15), 1 + random.NextInt(6));
-        var plan = new SwarmPlan(options, faultKinds with { StorageLosses = random.NextBool(0.25) }, faultCount, clientCount)
+        var plan = new SwarmPlan(options, kinds.With(Faults.LostDisk, random.NextBool(0.25)), faultCount, clientCount)
         {
             HasStreams = new SeededRandom(seed ^ 0x57E4A).NextBool(0.25),
         };
@@ -76,7 +81,7 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
     }
 
     /// <summary>
-    /// Returns the plan in one line, such as <c>5 nodes, 2 new members, 4 clients; 12 faults (crashes, pauses); ...</c>.
+    /// Returns the plan in one line, such as <c>5 nodes, 2 new members, 4 clients; 12 faults (crash, pause); ...</c>.
     /// </summary>
     public override string ToString()
     {
@@ -85,7 +90,7 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
         var hasUniformLimits = Options.Configuration.MemberSet.ForAll(node => Options.CustomizeProtocol(node, settings) == settings);
         return TextFormat.Invariant(
             $"{Options.Configuration.Members.Count} nodes, {Options.NewMembers.Count} new members, {ClientCount} clients; ")
-            + TextFormat.Invariant($"{FaultCount} faults ({Faults}); ")
+            + TextFormat.Invariant($"{FaultCount} faults ({Kinds}); ")
             + TextFormat.Invariant($"network latency up to {network.MaxLatency.TotalMilliseconds:0} ms, ")
             + TextFormat.Invariant($"loss {network.LossProbability:0.00}, duplicates {network.DuplicationProbability:0.00}, ")
             + TextFormat.Invariant($"reordered {network.ReorderingProbability:0.00}; ")
@@ -122,52 +127,46 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
         if (random.NextBool(0.5)) return plan;
 
         var size = options.Configuration.Members.Count;
-        var faults = plan.Faults with
-        {
-            Upgrades        = random.NextBool(0.15),
-            TimeoutChanges  = random.NextBool(0.5),
-            ScaleUps        = random.NextBool(0.5) && size <= 3,
-            DetachedDisks   = random.NextBool(0.6) && plan.Faults is { MembershipChanges: false, StorageLosses: false },
-            RestoredBackups = random.NextBool(0.7) && plan.Faults.StorageLosses,
-        };
+        var faults = plan.Kinds
+            .With(Faults.LibraryUpgrade, random.NextBool(0.15))
+            .With(Faults.TimeoutChange, random.NextBool(0.5))
+            .With(Faults.ScaleUp, random.NextBool(0.5) && size <= 3)
+            .With(Faults.DetachedDisks, random.NextBool(0.6) && !plan.Kinds.HasAny(Faults.MemberChange, Faults.LostDisk))
+            .With(Faults.OutdatedDisk, random.NextBool(0.7) && plan.Kinds.Has(Faults.LostDisk));
         return plan with
         {
-            Faults = faults,
+            Kinds = faults,
             Options = options with
             {
                 Origin     = random.NextBool(0.4) ? ClusterOrigin.Blank : ClusterOrigin.Bootstrapped,
-                NewMembers = faults.ScaleUps ? [.. CreateNewMembers(size, size + 1)] : options.NewMembers,  // a majority of all nodes
+                NewMembers = faults.Has(Faults.ScaleUp) ? [.. CreateNewMembers(size, size + 1)] : options.NewMembers,  // a majority
             },
         };
     }
 
-    private static NodeIds CreateNewMembers(int size, int count) =>
+    private static Set<Ascending<NodeId>, NodeId> CreateNewMembers(int size, int count) =>
         NodeSet.From(Range(size + 1, count).Map(id => new NodeId((ulong)id)));
 
-    private static FaultKinds ChooseFaultKinds(SeededRandom random) => new()
-    {
-        NodeIsolations      = random.NextBool(0.6),
-        OneWayLinkCuts      = random.NextBool(0.4),
-        Crashes             = random.NextBool(0.6),
-        MidStepCrashes      = random.NextBool(0.5),
-        Pauses              = random.NextBool(0.4),
-        MembershipChanges   = random.NextBool(0.4),
-        LeadershipTransfers = random.NextBool(0.4),
-    };
+    private static FaultSet ChooseFaultKinds(SeededRandom random) => FaultSet.None
+            .With(Faults.Isolation, random.NextBool(0.6))
+            .With(Faults.OneWayCut, random.NextBool(0.4))
+            .With(Faults.Crash, random.NextBool(0.6))
+            .With(Faults.CrashWithinStep, random.NextBool(0.5))
+            .With(Faults.Pause, random.NextBool(0.4))
+            .With(Faults.MemberChange, random.NextBool(0.4))
+            .With(Faults.LeadershipTransfer, random.NextBool(0.4));
 
     /// <remarks>Uses its own random numbers, so that the rest of the plan does not depend on them.</remarks>
-    private static FaultKinds AddMachineFaults(FaultKinds faultKinds, ulong seed)
+    private static FaultSet AddMachineFaults(FaultSet kinds, ulong seed)
     {
         var random = new SeededRandom(seed ^ 0x51EE9);
-        return faultKinds with
-        {
-            Suspends            = random.NextBool(0.25),
-            FullDisks           = random.NextBool(0.25),
-            FrozenStateMachines = random.NextBool(0.15),
-            RefusedConnections  = random.NextBool(0.35),
-            BusyLinks           = new SeededRandom(seed ^ 0xB5711).NextBool(0.15),
-            SlowDisks           = random.NextBool(0.15),
-        };
+        return kinds
+            .With(Faults.Suspend, random.NextBool(0.25))
+            .With(Faults.FullDisk, random.NextBool(0.25))
+            .With(Faults.StalledApply, random.NextBool(0.15))
+            .With(Faults.RefusedConnections, random.NextBool(0.35))
+            .With(Faults.BusyLinks, new SeededRandom(seed ^ 0xB5711).NextBool(0.15))
+            .With(Faults.SlowDisk, random.NextBool(0.15));
     }
 
     private static NetworkFaults ChooseNetworkFaults(SeededRandom random)
@@ -215,7 +214,8 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
             : Options.Protocol.StateCheckInterval;
 
         // With a check at every heartbeat, followers would always be one commit behind, and the final agreement would never come.
-        if (Faults.TimeoutChanges && interval <= Options.Protocol.HeartbeatInterval * DeploymentFaults.MaxTimeoutFactor) interval *= 2;
+        if (Kinds.Has(Faults.TimeoutChange) && interval <= Options.Protocol.HeartbeatInterval * DeploymentFaults.MaxTimeoutFactor)
+            interval *= 2;
         return this with
         {
             Options = Options with { Protocol = Options.Protocol with { StateCheckInterval = interval } },
@@ -242,16 +242,16 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultKinds Fau
     private SwarmPlan ChooseRestarts(ulong seed)
     {
         var random = new SeededRandom(seed ^ 0x1E7E15);
-        return this with { Faults = Faults with { FeatureUpgrades = random.NextBool(0.2), Shutdowns = random.NextBool(0.25) } };
+        return this with { Kinds = Kinds.With(Faults.Upgrade, random.NextBool(0.2)).With(Faults.Stop, random.NextBool(0.25)) };
     }
 
     /// <summary>Chooses whether snapshots are damaged, if another node always has their content. Uses its own random numbers.</summary>
     private SwarmPlan ChooseDamage(ulong seed)
     {
         var keepsOtherCopies = Options.Configuration.Members.Count >= 3
-            && Faults is { StorageLosses: false, DetachedDisks: false, FeatureUpgrades: false, MembershipChanges: false };
+            && !Kinds.HasAny(Faults.LostDisk, Faults.DetachedDisks, Faults.Upgrade, Faults.MemberChange);
         var isChosen = new SeededRandom(seed ^ 0xDA3A6E).NextBool(0.6);
-        return this with { Faults = Faults with { DamagedSnapshots = keepsOtherCopies && isChosen } };
+        return this with { Kinds = Kinds.With(Faults.DamagedSnapshot, keepsOtherCopies && isChosen) };
     }
 
     /// <summary>Chooses a timeout that ends requests before their clients give up. Uses its own random numbers.</summary>

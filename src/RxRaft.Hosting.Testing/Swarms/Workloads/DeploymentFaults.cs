@@ -1,3 +1,7 @@
+using LanguageExt;
+using RxRaft.Protocol;
+using static LanguageExt.Prelude;
+
 namespace RxRaft.Testing;
 
 /// <summary>Simulates deployments, and the mistakes that operators make in them. Each one restarts nodes with something changed.</summary>
@@ -14,17 +18,18 @@ internal sealed class DeploymentFaults(SimulatedCluster cluster, SeededRandom ra
     private int timeoutFactor = 1;
 
     /// <summary>Returns the actions of the enabled kinds.</summary>
-    public Seq<Action<NodeId>> CreateActions(FaultKinds kinds) => Seq<(bool IsEnabled, Action<NodeId> Action)>(
-            (kinds.TimeoutChanges, _ => RollOutTimeouts()), (kinds.TimeoutChanges, _ => RollOutTimeouts()),
-            (kinds.ScaleUps, ScaleUp), (kinds.DetachedDisks, _ => DetachDisks()), (kinds.DetachedDisks, _ => AttachDisks()),
-            (kinds.Upgrades, _ => Upgrade(ChooseSome(nodesWithOldVersion))))
+    public Seq<Action<NodeId>> CreateActions(FaultSet kinds) => Seq<(bool IsEnabled, Action<NodeId> Action)>(
+            (kinds.Has(Faults.TimeoutChange), _ => RollOutTimeouts()), (kinds.Has(Faults.TimeoutChange), _ => RollOutTimeouts()),
+            (kinds.Has(Faults.ScaleUp), ScaleUp),
+            (kinds.Has(Faults.DetachedDisks), _ => DetachDisks()), (kinds.Has(Faults.DetachedDisks), _ => AttachDisks()),
+            (kinds.Has(Faults.LibraryUpgrade), _ => Upgrade(ChooseSome(nodesWithOldVersion))))
         .Filter(kind => kind.IsEnabled).Map(kind => kind.Action).Strict();
 
     /// <summary>Gives each node its own disk back, and completes an upgrade.</summary>
-    public void Finish(FaultKinds kinds)
+    public void Finish(FaultSet kinds)
     {
         AttachDisks();
-        if (kinds.Upgrades) Upgrade(nodesWithOldVersion);
+        if (kinds.Has(Faults.LibraryUpgrade)) Upgrade(nodesWithOldVersion);
     }
 
     private void AttachDisks()

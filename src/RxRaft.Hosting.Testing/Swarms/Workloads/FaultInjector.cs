@@ -1,15 +1,16 @@
-using System.Linq;
-using System.Threading;
+using LanguageExt;
+using RxRaft.Protocol;
+using static LanguageExt.Prelude;
 
 namespace RxRaft.Testing;
 
 /// <summary>Injects random faults into a simulated cluster: cut links, crashes, pauses, and actions of operators.</summary>
 /// <param name="cluster">The cluster.</param>
 /// <param name="random">Chooses the faults, the nodes and the times.</param>
-/// <param name="faultKinds">The kinds of faults to inject.</param>
-internal sealed class FaultInjector(SimulatedCluster cluster, SeededRandom random, FaultKinds faultKinds)
+/// <param name="kinds">The kinds of faults to inject.</param>
+internal sealed class FaultInjector(SimulatedCluster cluster, SeededRandom random, FaultSet kinds)
 {
-    private readonly StorageLossRecovery storageLossRecovery = new(cluster, faultKinds.RestoredBackups);
+    private readonly StorageLossRecovery storageLossRecovery = new(cluster, kinds.Has(Faults.OutdatedDisk));
     private readonly DeploymentFaults deployments = new(cluster, random);
 
     public SlowDiskFaults SlowDisks { get; } = new(cluster, random);
@@ -29,8 +30,8 @@ internal sealed class FaultInjector(SimulatedCluster cluster, SeededRandom rando
         {
             var node = ChooseNode();
             faultActions[random.NextInt(faultActions.Count)](node);
-            if ((faultKinds.MembershipChanges || faultKinds.LeadershipTransfers) && random.NextBool(0.7)) RunOperatorAction();
-            if (faultKinds.StorageLosses && random.NextBool(0.5)) storageLossRecovery.ContinueRecovery();
+            if (kinds.HasAny(Faults.MemberChange, Faults.LeadershipTransfer) && random.NextBool(0.7)) RunOperatorAction();
+            if (kinds.Has(Faults.LostDisk) && random.NextBool(0.5)) storageLossRecovery.ContinueRecovery();
             cluster.RunFor(random.NextBetween(TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(300)));
         }
     }
@@ -39,15 +40,15 @@ internal sealed class FaultInjector(SimulatedCluster cluster, SeededRandom rando
     public void StopFaults()
     {
         cluster.CrashAt(default);
-        if (faultKinds.FullDisks) FreeDisks();
+        if (kinds.Has(Faults.FullDisk)) FreeDisks();
         SlowDisks.Finish();
         cluster.Nodes.Iter(node => cluster.GetStorage(node).CheckFiles());
-        if (faultKinds.FrozenStateMachines) cluster.RunningNodes.Iter(node => cluster.FreezeStateMachine(node, TimeSpan.Zero));
+        if (kinds.Has(Faults.StalledApply)) cluster.RunningNodes.Iter(node => cluster.FreezeStateMachine(node, TimeSpan.Zero));
         cluster.Network.Faults = NetworkFaults.None;
         cluster.Network.HealAll();
         // A crash at the end of a write may still be pending: the node may be paused, or have a slow clock.
         cluster.TryRunUntil(current => !current.HasPendingCrash, TimeSpan.FromSeconds(5));
-        deployments.Finish(faultKinds);
+        deployments.Finish(kinds);
         Upgrade.IfSome(upgrade => upgrade.Finish());
         cluster.Start();
     }
@@ -70,42 +71,42 @@ internal sealed class FaultInjector(SimulatedCluster cluster, SeededRandom rando
     {
         var network = cluster.Network;
         var actions = Seq<Action<NodeId>>();
-        if (faultKinds.NodeIsolations)
+        if (kinds.Has(Faults.Isolation))
             actions += Seq<Action<NodeId>>(network.IsolateNode, _ => cluster.Leader.IfSome(network.IsolateNode));
-        if (faultKinds.NodeIsolations || faultKinds.OneWayLinkCuts)
+        if (kinds.HasAny(Faults.Isolation, Faults.OneWayCut))
             actions += Seq<Action<NodeId>>(_ => network.HealAll(), _ => network.HealAll());
-        if (faultKinds.OneWayLinkCuts)
+        if (kinds.Has(Faults.OneWayCut))
             actions += Seq1<Action<NodeId>>(node => network.CutLink(node, ChooseNode()));
-        if (faultKinds.Crashes)
+        if (kinds.Has(Faults.Crash))
             actions += Seq<Action<NodeId>>(CrashIfRunning, _ => cluster.Leader.IfSome(cluster.Crash));
-        if (faultKinds.MidStepCrashes)
+        if (kinds.Has(Faults.CrashWithinStep))
             actions += Seq<Action<NodeId>>(_ => ScheduleCrash(), _ => ScheduleCrash());
-        if (faultKinds.Crashes || faultKinds.MidStepCrashes)
+        if (kinds.HasAny(Faults.Crash, Faults.CrashWithinStep))
             actions += Seq<Action<NodeId>>(_ => cluster.Start(), _ => cluster.Start());
-        if (faultKinds.Suspends)
+        if (kinds.Has(Faults.Suspend))
             actions += Seq<Action<NodeId>>(SuspendIfRunning, _ => cluster.Leader.IfSome(SuspendIfRunning));
-        if (faultKinds.FullDisks)
+        if (kinds.Has(Faults.FullDisk))
             actions += Seq<Action<NodeId>>(ChangeDiskSpace, ChangeDiskSpace, _ => cluster.Nodes.Iter(ChangeDiskSpace), _ => FreeDisks());
-        if (faultKinds.DamagedSnapshots)
+        if (kinds.Has(Faults.DamagedSnapshot))
             actions += Seq<Action<NodeId>>(DamageSnapshot, _ => cluster.Leader.IfSome(DamageSnapshot));
-        if (faultKinds.SlowDisks)
+        if (kinds.Has(Faults.SlowDisk))
             actions += SlowDisks.CreateActions();
-        if (faultKinds.FrozenStateMachines)
+        if (kinds.Has(Faults.StalledApply))
             actions += Seq<Action<NodeId>>(FreezeIfRunning, _ => cluster.Leader.IfSome(FreezeIfRunning));
-        if (faultKinds.RefusedConnections)
+        if (kinds.Has(Faults.RefusedConnections))
             actions += Seq<Action<NodeId>>(
                 _ => cluster.Leader.IfSome(KillAndRestart), _ => RefuseConnections(share: 0.6), _ => RefuseConnections(share: 1));
-        if (faultKinds.BusyLinks)
+        if (kinds.Has(Faults.BusyLinks))
             actions += Seq<Action<NodeId>>(OccupyLinks, _ => cluster.Leader.IfSome(OccupyLinks));
-        if (faultKinds.Pauses)
+        if (kinds.Has(Faults.Pause))
             actions += Seq<Action<NodeId>>(PauseIfRunning, _ => cluster.Leader.IfSome(PauseIfRunning));
-        if (faultKinds.StorageLosses)
+        if (kinds.Has(Faults.LostDisk))
             actions += Seq<Action<NodeId>>(storageLossRecovery.LoseStorage, _ => cluster.Leader.IfSome(storageLossRecovery.LoseStorage));
-        if (faultKinds.Shutdowns)
+        if (kinds.Has(Faults.Stop))
             actions += Seq<Action<NodeId>>(ShutDownAndRestart, _ => cluster.Leader.IfSome(ShutDownAndRestart));
         if (Upgrade.Case is FeatureUpgrade upgrade)
             actions += toSeq(Enumerable.Repeat<Action<NodeId>>(_ => upgrade.Continue(), 2 + actions.Count / 3)).Strict();
-        return (actions + deployments.CreateActions(faultKinds)).Add(_ => { });
+        return (actions + deployments.CreateActions(kinds)).Add(_ => { });
     }
 
     private void CrashIfRunning(NodeId node)
@@ -153,7 +154,7 @@ internal sealed class FaultInjector(SimulatedCluster cluster, SeededRandom rando
             foreach (var node in refused) network.RefuseConnection(node, leader);
 
             cluster.RunFor(random.NextBetween(TimeSpan.Zero, TimeSpan.FromMilliseconds(100)));
-            if (faultKinds.MembershipChanges || faultKinds.LeadershipTransfers) RunOperatorAction();    // while the old lease lasts
+            if (kinds.HasAny(Faults.MemberChange, Faults.LeadershipTransfer)) RunOperatorAction();    // while the old lease lasts
             cluster.RunFor(random.NextBetween(TimeSpan.Zero, TimeSpan.FromMilliseconds(200)));
             foreach (var (from, to) in links) network.HealLink(from, to);
         }
@@ -222,13 +223,13 @@ internal sealed class FaultInjector(SimulatedCluster cluster, SeededRandom rando
         var voters = toSeq(cluster.Nodes).Filter(configuration.IsVoter).Strict();
         _ = random.NextInt(5) switch
         {
-            2 when faultKinds.LeadershipTransfers => leader.Operators.TryTransferLeadership(node),
-            _ when !faultKinds.MembershipChanges => null,
+            2 when kinds.Has(Faults.LeadershipTransfer) => leader.Operators.TryTransferLeadership(node),
+            _ when !kinds.Has(Faults.MemberChange) => null,
             0 => leader.Operators.TryAddMember(node),
             1 when voters.Count > 3 => leader.Operators.TryRemoveMember(voters[random.NextInt(voters.Count)]),
             3 => leader.Operators.TryChangeMembership(ChooseRandomMembers()),
             // With only two voters left, the cluster could not survive the loss of a node's storage.
-            _ when faultKinds.StorageLosses && voters.Count <= 3 && configuration.IsVoter(node) => null,
+            _ when kinds.Has(Faults.LostDisk) && voters.Count <= 3 && configuration.IsVoter(node) => null,
             _ => leader.Operators.TryChangeMembership(new MembershipChange.AddLearner(node)),
         };
     }

@@ -1,6 +1,8 @@
 using System.IO;
-using System.Linq;
 using System.Reactive.Concurrency;
+using LanguageExt;
+using RxRaft.Protocol;
+using static LanguageExt.Prelude;
 
 namespace RxRaft.Testing;
 
@@ -8,14 +10,14 @@ namespace RxRaft.Testing;
 /// Tests a state machine in random clusters: a seed determines the size of the cluster, its settings, the faults and the
 /// clients.
 /// </summary>
-/// <param name="definition">The state machine and the commands of its clients.</param>
+/// <param name="Definition">The state machine and the commands of its clients.</param>
 /// <remarks>
 /// Each run first injects faults and checks the safety properties. Then the faults end, and the cluster must recover in time
 /// (liveness). Finally the results of all clients must be linearizable, no command may have been applied twice or in spite of a
 /// rejection, and streams of commands must have kept their order. Some runs upgrade the nodes to an imitated next version of the state
 /// machine. A run uses one thread and is independent of others, so several can run in parallel.
 /// </remarks>
-internal sealed class WorkloadSwarm<TState, TCommand, TResult>(WorkloadDefinition<TState, TCommand, TResult> definition)
+internal sealed record WorkloadSwarm<TState, TCommand, TResult>(WorkloadDefinition<TState, TCommand, TResult> Definition)
 {
     /// <summary>
     /// Creates the algorithm of each run. By default <see cref="Raft.Step"/>. Use a variant with a planted defect to see
@@ -29,6 +31,9 @@ internal sealed class WorkloadSwarm<TState, TCommand, TResult>(WorkloadDefinitio
     /// </summary>
     public string? FailureDirectory { get; init; }
 
+    /// <summary>The faults from which a seed chooses.</summary>
+    public IReadOnlyList<Fault> AllowedFaults { get; init; } = Faults.OfWorkloads;
+
     /// <summary>Executes the run of a seed. The result is the same in every process.</summary>
     /// <param name="seed">The seed; any number.</param>
     /// <param name="onCreated">Receives the cluster before it starts, for example to subscribe to its events.</param>
@@ -41,14 +46,14 @@ internal sealed class WorkloadSwarm<TState, TCommand, TResult>(WorkloadDefinitio
     /// <summary>Executes the run of a seed with a changed plan.</summary>
     internal SimulationResult Run(ulong seed, SwarmPlan plan, Action<SimulatedCluster>? onCreated = null)
     {
-        var commandCheck = new AppliedCommandCheck<TState, TCommand, TResult>(definition.StateMachine);
+        var commandCheck = new AppliedCommandCheck<TState, TCommand, TResult>(Definition.StateMachine);
         var stateMachine = new UnreliableStateMachine<TState, TCommand, TResult>(
             commandCheck, plan.SerializerLossProbability, new SeededRandom(seed ^ 0x5E71A1));
         var versions = new ProgramVersions<TState, TCommand, TResult>(stateMachine);
-        var checksDeterminism = definition.CheckDeterminism && DeterminismChecks.IsNeeded(definition.StateMachine);
+        var checksDeterminism = Definition.CheckDeterminism && DeterminismChecks.IsNeeded(Definition.StateMachine);
         using var cluster = new StateMachineCluster<TState, TCommand, TResult>(
             plan.Options with { Step = AlgorithmFactory(), CheckDeterminism = checksDeterminism },
-            plan.Faults.FeatureUpgrades ? versions.Old : stateMachine, new HistoricalScheduler(), definition.NodeStateComparer);
+            plan.Kinds.Has(Faults.Upgrade) ? versions.Old : stateMachine, new HistoricalScheduler(), Definition.NodeStateComparer);
         var getReasons = ReasonCounts.StartCounting(cluster.Cluster);
         var alarmCheck = new AlarmCheck(cluster.Cluster, plan);
         var leaseCheck = new LeaseCheck(cluster.Cluster);
@@ -56,11 +61,13 @@ internal sealed class WorkloadSwarm<TState, TCommand, TResult>(WorkloadDefinitio
         var feedCheck = new FeedCheck<TState, TCommand, TResult>(cluster, commandCheck, new SeededRandom(seed ^ 0xFEED).Fork());
         onCreated?.Invoke(cluster.Cluster);
         var random = new SeededRandom(seed).Fork();
-        var faultInjector = new FaultInjector(cluster.Cluster, random, plan.Faults)
+        var faultInjector = new FaultInjector(cluster.Cluster, random, plan.Kinds)
         {
-            Upgrade = plan.Faults.FeatureUpgrades ? new FeatureUpgrade(cluster.Cluster, versions, plan.Faults, random) : None,
+            Upgrade = plan.Kinds.Has(Faults.Upgrade)
+                ? new FeatureUpgrade(cluster.Cluster, versions, plan.Kinds.HasAny(Faults.MemberChange, Faults.LostDisk), random)
+                : None,
         };
-        var workload = new Workload<TState, TCommand, TResult>(cluster, definition, random)
+        var workload = new Workload<TState, TCommand, TResult>(cluster, Definition, random)
         {
             CommandCheck = commandCheck,
             KeyLifetime = plan.KeyLifetime,
@@ -81,9 +88,10 @@ internal sealed class WorkloadSwarm<TState, TCommand, TResult>(WorkloadDefinitio
     public Option<ShrinkResult> Shrink(ulong seed)
     {
         var recorder = new RunRecorder();
-        var recordedTest = new WorkloadSwarm<TState, TCommand, TResult>(definition)
+        var recordedTest = this with
         {
             AlgorithmFactory = () => recorder.WrapAlgorithm(AlgorithmFactory()),
+            FailureDirectory = null,
         };
         return recordedTest.Run(seed, cluster => recorder.Attach(cluster)).Failure.Bind(failure =>
             new Shrinker(AlgorithmFactory) { FinalCheck = CreateRunCheck(failure.Property, seed) }.Shrink(recorder.RecordedRun));
@@ -95,37 +103,40 @@ internal sealed class WorkloadSwarm<TState, TCommand, TResult>(WorkloadDefinitio
     internal RunCheck CreateRunCheck(string property, ulong seed) => property switch
     {
         SimulationFailure.Liveness => RunCheck.ForLiveness(SwarmPlan.FromSeed(seed).RecoveryTimeout),
-        SimulationFailure.Linearizability => RunCheck.ForLinearizability(definition with
+        SimulationFailure.Linearizability => RunCheck.ForLinearizability(Definition with
         {
-            StateMachine = new ProgramVersions<TState, TCommand, TResult>(definition.StateMachine).New,     // it has all levels
-            Model = definition.Model,
+            StateMachine = new ProgramVersions<TState, TCommand, TResult>(Definition.StateMachine).New,     // it has all levels
+            Model = Definition.Model,
         }),
         _ => RunCheck.PropertiesOnly,
     };
 
     /// <summary>Some plans give nodes a tiny limit for commands. It is dropped if such a leader could not serve this workload.</summary>
-    private SwarmPlan CreatePlan(ulong seed)
+    public SwarmPlan CreatePlan(ulong seed)
     {
         var (plan, random) = (SwarmPlan.FromSeed(seed), new SeededRandom(seed));
+        plan = plan with { Kinds = plan.Kinds.Intersect(AllowedFaults) };
         var limit = plan.Options.Configuration.MemberSet.TryAddRange(plan.Options.NewMembers).AsEnumerable()
             .Min(node => plan.Options.CustomizeProtocol(node, plan.Options.Protocol).Limits.MaxCommandBytes);
-        var samples = Enumerable.Range(1, 100).Select(n => definition.GenerateCommand(random, n, definition.StateMachine.InitialState));
-        return limit == plan.Options.Protocol.Limits.MaxCommandBytes || (samples.Any(IsServed) && definition.FinalCommands.All(IsServed))
+        var samples = Enumerable.Range(1, 100).Select(n => Definition.GenerateCommand(random, n, Definition.StateMachine.InitialState));
+        return limit == plan.Options.Protocol.Limits.MaxCommandBytes || (samples.Any(IsServed) && Definition.FinalCommands.All(IsServed))
             ? plan
             : plan with { Options = plan.Options with { CustomizeProtocol = (_, settings) => settings } };
 
         bool IsServed(TCommand command) =>
-            definition.QueryFor(command).IsSome || definition.StateMachine.CommandSerializer.ToBytes(command).Length <= limit;
+            Definition.QueryFor(command).IsSome || Definition.StateMachine.CommandSerializer.ToBytes(command).Length <= limit;
     }
 
     /// <summary>Repeats a failed run with a journal. If no file results, the failure says why: it must not get lost.</summary>
     private SimulationResult WriteFailureFile(SimulationResult result, string directory)
     {
         var journal = new ClusterJournal();
-        var repeated = new WorkloadSwarm<TState, TCommand, TResult>(definition)
+        var recorded = this with
         {
             AlgorithmFactory = () => journal.WrapAlgorithm(AlgorithmFactory()),
-        }.Run(result.Seed, journal.Attach);
+            FailureDirectory = null,
+        };
+        var repeated = recorded.Run(result.Seed, journal.Attach);
         if (repeated.Failure.IsNone) return WithoutFile("the run passed when it was repeated");
 
         try
@@ -162,42 +173,15 @@ internal sealed class WorkloadSwarm<TState, TCommand, TResult>(WorkloadDefinitio
             faultInjector.Upgrade.IfSome(upgrade => cluster.ExpectWithin(upgrade.IsComplete, plan.RecoveryTimeout, "new feature level"));
             if (plan.SerializerLossProbability == 0)        // otherwise any number of snapshots may fail in a row
                 cluster.ExpectWithin(_ => !faultInjector.HasDamagedSnapshot, plan.RecoveryTimeout, "repair of the damaged snapshot");
-            RequireRecovery(plan.RecoveryTimeout, cluster, workload);
+            FinalChecks.RequireRecovery(plan.RecoveryTimeout, cluster, workload);
             feedCheck.RequireCatchUp(plan.RecoveryTimeout);
             if (plan.PreferredLeaderDelay is { } delay) preferenceCheck.RequireStableLeader(delay, plan.RecoveryTimeout);
-            if (plan.Faults.SlowDisks) faultInjector.SlowDisks.RequireProgress();
-            return commandCheck.FindDisorder() || CheckClientHistory(workload) || commandCheck.FindFalseOutcome();
+            if (plan.Kinds.Has(Faults.SlowDisk)) faultInjector.SlowDisks.RequireProgress();
+            return commandCheck.FindDisorder() || FinalChecks.CheckClientHistory(workload) || commandCheck.FindFalseOutcome();
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
             return SimulationFailure.FromException(failure);
         }
-    }
-
-    /// <summary>
-    /// Requires that a cluster without faults elects a leader, serves a client, and brings all nodes to the same state.
-    /// Stops the clients and sends the final commands.
-    /// </summary>
-    /// <exception cref="LivenessException">One of these takes longer than the limit.</exception>
-    internal static void RequireRecovery(
-        TimeSpan limit, StateMachineCluster<TState, TCommand, TResult> cluster, Workload<TState, TCommand, TResult> workload)
-    {
-        var previousAnswerCount = workload.AnswerCount;
-        cluster.ExpectWithin(current => current.Leader.IsSome, limit, "leader after the last fault");
-        cluster.ExpectWithin(_ => workload.AnswerCount > previousAnswerCount, limit, "answer after the last fault");
-        workload.StopClients();
-        cluster.ExpectWithin(
-            current => current.Nodes.ForAll(current.IsRunning) && cluster.AreAllNodesCaughtUp(current),
-            limit, "agreement after the last fault");
-        workload.RunFinalCommands();
-    }
-
-    /// <summary>Returns a failure if the results of the clients are not linearizable, or if that could not be decided.</summary>
-    internal static Option<SimulationFailure> CheckClientHistory(Workload<TState, TCommand, TResult> workload)
-    {
-        var result = workload.CheckLinearizability();
-        return result is LinearizabilityResult<TCommand, TResult>.Linearizable
-            ? None
-            : new SimulationFailure(SimulationFailure.Linearizability, $"{result}");
     }
 }

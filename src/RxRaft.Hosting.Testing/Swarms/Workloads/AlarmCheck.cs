@@ -1,3 +1,6 @@
+using LanguageExt;
+using RxRaft.Protocol;
+
 namespace RxRaft.Testing;
 
 /// <summary>Finds the first alarm about a state that no injected fault explains.</summary>
@@ -19,8 +22,8 @@ internal sealed class AlarmCheck
 
         // An operator may add a node with the old program after the level has risen.
         AlarmKind.ApplyStopped => !FeatureLevels.IsTooOld(node, node.Self) && !SimulatedStorage.IsCausedByDamage(alarm),
-        AlarmKind.SnapshotDamaged => !plan.Faults.DamagedSnapshots,
-        AlarmKind.StateMachineStalled => !plan.Faults.FrozenStateMachines,
+        AlarmKind.SnapshotDamaged => !plan.Kinds.Has(Faults.DamagedSnapshot),
+        AlarmKind.StateMachineStalled => !plan.Kinds.Has(Faults.StalledApply),
         AlarmKind.SnapshotFailed => plan.SerializerLossProbability == 0 && !SimulatedStorage.IsCausedByFullDisk(alarm),
         _ => false,
     };

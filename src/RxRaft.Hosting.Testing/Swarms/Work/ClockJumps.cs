@@ -1,0 +1,99 @@
+using RxRaft.Hosting;
+
+namespace RxRaft.Testing;
+
+/// <summary>Moves the wall clock to the next occurrence of a job or timer, so that a run of minutes has many nights.</summary>
+internal sealed class ClockJumps(Site site)
+{
+    /// <summary>Work gets this long before the next jump. A jump stops short of its goal, so that the nodes can compare clocks.</summary>
+    public static readonly TimeSpan Interval = TimeSpan.FromSeconds(5), Margin = TimeSpan.FromSeconds(1);
+
+    private static readonly TimeSpan MinJobDistance = TimeSpan.FromSeconds(15), PollInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>A jump reaches the next 29 February. Anything later stands for "never".</summary>
+    private static readonly TimeSpan MaxDistance = TimeSpan.FromDays(4 * 366), MaxTotal = TimeSpan.FromDays(90 * 365);
+
+    private readonly Dictionary<string, TimeSpan> servedAt = [];
+    private TimeSpan nextJump;
+
+    public bool IsSuspended { get; set; }
+
+    /// <summary>Whether the run is about to end, so that a job that has never completed gets its jump in any case.</summary>
+    public bool IsRunEnding { get; set; }
+
+    private SimulatedCluster Cluster => site.Cluster;
+
+    public void Tick()
+    {
+        if (IsSuspended || Cluster.Now < nextJump || site.Leader is not { IsPaused: false, RunningNode: { } leader }) return;
+
+        nextJump = Cluster.Now + PollInterval;
+        var now = Cluster.GetTrueWallClock();
+        var jobs = FindJobs(leader).ToLookup(job => job.Value.Phase == JobPhase.Waiting, job => new Goal(job.Key, job.Value.Next - now));
+        var (waiting, running) = (jobs[true], jobs[false].Select(job => job.Name).ToList());
+        foreach (var job in waiting.Where(job => job.Distance <= ServiceScheduler.MaxShortWait && !site.Swarm.HasClockJumps))
+            site.Work.Find(job.Name)?.ExpectWait(Cluster.Now + job.Distance);
+
+        var goals = waiting.Where(job => job.Distance > MinJobDistance)
+            .Concat(FindTimers(leader, now).Concat(FindLongWaits()).Where(goal => goal.Distance > ServiceScheduler.MaxShortWait))
+            .Where(goal => goal.Distance <= MaxDistance && (IsAllowed(goal, running) || IsNeeded(goal)));
+
+        // They take turns, or a job for each minute would hide the nightly one.
+        if (goals.MinBy(goal => (servedAt.GetValueOrDefault(goal.Name), goal.Distance)) is { } next) Jump(next);
+    }
+
+    private static List<KeyValuePair<string, JobState>> FindJobs(RaftNode leader) =>
+        leader.FindPart(WorkersPart.Instance.Name) is RaftNode<WorkerTable, WorkerCommand, WorkerResult> workers
+            ? [.. workers.LatestState.State.Jobs]
+            : [];
+
+    private static IEnumerable<Goal> FindTimers(RaftNode leader, DateTimeOffset now) =>
+        from part in leader.Machines.All
+        where part.Name != WorkersPart.Instance.Name
+        let due = part.Accept(new NextTimer(leader))
+        where due is not null
+        select new Goal(part.Name == Protocol.PartLevel.Main ? "a timer" : $"a timer of '{part.Name}'", due.Value - now);
+
+    /// <remarks>A jump for anything else would make a running job overdue.</remarks>
+    private bool IsAllowed(Goal goal, List<string> runningJobs) =>
+        site.Swarm.HasClockJumps && Cluster.SkippedTime < MaxTotal && (runningJobs is [] || runningJobs.Contains(goal.Name));
+
+    private bool IsNeeded(Goal goal) => IsRunEnding && site.Work.NeverCompleted.Contains(goal.Name);
+
+    private IEnumerable<Goal> FindLongWaits() =>
+        from process in site.Processes
+        where process is { IsServing: true, IsPaused: false }
+        from wait in process.Application!.Clock.GetLongWaits()
+        where wait.Work.Id is not null
+        select new Goal(wait.Work.Id!.Name, wait.Remaining);
+
+    private void Jump(Goal goal)
+    {
+        servedAt[goal.Name] = Cluster.Now;
+        nextJump = Cluster.Now + Interval;
+        site.Trace.AddDetail($"the wall clock jumps ahead for {goal.Name}");
+        Cluster.AdvanceWallClock(goal.Distance - Margin);
+
+        // A node that noticed the jump before the others would raise WallClockDisagrees for a second.
+        foreach (var process in site.Members) process.Application?.Post(_ => process.RunningNode?.Runtime.CheckWallClock());
+    }
+
+    private sealed record Goal(string Name, TimeSpan Distance);
+
+    private sealed class NextTimer(RaftNode leader) : IPartVisitor<DateTimeOffset?>
+    {
+        public DateTimeOffset? Visit<TState, TCommand, TResult>(RaftPart<TState, TCommand, TResult> part)
+        {
+            var node = (RaftNode<TState, TCommand, TResult>)leader.FindPart(part.Name)!;
+            try
+            {
+                var next = part.StateMachine.GetNextTimer(node.LatestState.State).Bind(timer => timer.AtWallClock);
+                return next.Case is ValueTuple<DateTimeOffset, TCommand>(var due, _) ? due : null;
+            }
+            catch (Exception)
+            {
+                return null;        // the node raises an alarm for that
+            }
+        }
+    }
+}

@@ -1,0 +1,33 @@
+using System.Threading.Tasks;
+
+namespace RxRaft;
+
+/// <summary>Learns which work of the application runs in a process. Only a simulation listens, to report it and to target it.</summary>
+internal class WorkTracker
+{
+    public static readonly WorkTracker None = new();
+
+    /// <summary>Announces work that is registered, and so should run in some process.</summary>
+    public virtual void Expect(string name) { }
+
+    /// <summary>Calls work on this thread.</summary>
+    /// <param name="work">Null for code that is not the application's.</param>
+    public virtual Task RunAsync(WorkId? work, Func<Task> run) => run();
+
+    /// <summary>Announces a lease under which the application works by itself, such as a lock.</summary>
+    /// <returns>Announces its release; null if that is of no interest.</returns>
+    public virtual IDisposable? Hold(WorkId work) => null;
+}
+
+/// <summary>A piece of work, which has the same id in every process.</summary>
+/// <param name="Name">Such as <c>job:report</c>.</param>
+/// <param name="Instance">Tells apart what may run at the same time, such as <c>partition 3</c>.</param>
+internal sealed record WorkId(string Name, string Instance = "")
+{
+    /// <summary>For how long a silent process keeps it: zero if it moves with the leadership, and null if it never moves.</summary>
+    public TimeSpan? LeaseLifetime { get; init; }
+
+    public static WorkId OfLeader(string name) => new($"leader:{name}") { LeaseLifetime = TimeSpan.Zero };
+
+    public override string ToString() => Instance == "" ? Name : $"{Name} ({Instance})";
+}
