@@ -11,6 +11,7 @@ internal static class CommandLine
         SwarmCommand.Create(),
         Network.NetworkCommand.Create(),
         Application.SystemCommand.Create(),
+        Mistakes.MistakesCommand.Create(),
         Workers.WorkersCommand.Create(),
         DeployCommand.Create(),
         OrdersCommand.Create(),

@@ -1,0 +1,71 @@
+using System.Threading.Tasks;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace RxRaft.Verification.Mistakes;
+
+/// <summary>Requests that change a replicated state.</summary>
+internal static class Accounts
+{
+    private const string Kept = "no money is lost", Once = "no payment is booked twice";
+
+    public static readonly Mistake[] All =
+    [
+        new("A transfer is two commands", Kept, TransferInTwoCommands),
+        new("A request repeats a command after its timeout, without an idempotency key", Once, RetryWithoutKey),
+    ];
+
+    private static void TransferInTwoCommands(SmallApp app)
+    {
+        var total = 0L;
+        app.Swarm.Eventually(Kept, () => total == 0, within: TimeSpan.FromMinutes(3));
+        AddRequests(app, async (bank, _) =>
+        {
+            if (!app.IsRight) await bank.ProposeAsync(new(Ada: -1, Bob: 0));
+            var balances = await bank.ProposeAsync(new(Ada: app.IsRight ? -1 : 0, Bob: 1));
+            total = balances.Ada + balances.Bob;
+        });
+    }
+
+    private static void RetryWithoutKey(SmallApp app)
+    {
+        var payments = 0;
+        AddRequests(app, async (bank, time) =>
+        {
+            var key = $"payment {++payments}";
+            var start = time.GetTimestamp();
+            try
+            {
+                await PayAsync().WaitAsync(TimeSpan.FromSeconds(2), time);
+            }
+            catch (TimeoutException) when (time.GetElapsedTime(start) < TimeSpan.FromMinutes(1))     // keys expire
+            {
+                await PayAsync();
+            }
+
+            async Task PayAsync()
+            {
+                var payment = new Amounts(Ada: 1, Bob: 0);
+                var balances = await (app.IsRight ? bank.ProposeAsync(payment, key) : bank.ProposeAsync(payment));
+                app.Swarm.Assert(Once, balances.Ada <= payments);
+            }
+        });
+    }
+
+    private static void AddRequests(SmallApp app, Func<IRaftClient<Amounts, Amounts, Amounts>, TimeProvider, Task> request) => app.Swarm
+        .WithNodes(services => services.AddRaft(_ => { }, new Bank()))
+        .WithRequests(services =>
+            request(services.GetRequiredService<IRaftClient<Amounts, Amounts, Amounts>>(), services.GetRequiredService<TimeProvider>()));
+
+    private sealed record Amounts(long Ada, long Bob);
+
+    private sealed class Bank : JsonStateMachine<Amounts, Amounts, Amounts>
+    {
+        public override Amounts InitialState => new(0, 0);
+
+        public override (Amounts State, Amounts Result) Apply(Amounts balances, Amounts change, ApplyContext context)
+        {
+            var next = new Amounts(balances.Ada + change.Ada, balances.Bob + change.Bob);
+            return (next, next);
+        }
+    }
+}
