@@ -68,7 +68,15 @@ internal sealed class Shop
 
     public int DataLossCount { get; private set; }
 
-    public static void Configure(Swarm swarm) => new Shop(swarm).AddFeatures();
+    /// <summary>Most long seeds, and a few others, run one feature of the back office alone. That makes hours cheap.</summary>
+    public static void Configure(Swarm swarm)
+    {
+        var random = new SeededRandom(swarm.Seed ^ 0x0FF1CE).Fork();
+        var exports = new Exports(swarm);
+        Action[] backOffice = [exports.AddAsLeaderWork, exports.AddAsSingleton, exports.AddAsJob, new Payments(swarm).Add];
+        if (random.NextBool(swarm.IsLong ? 0.9 : 0.08)) backOffice[random.NextInt(swarm.IsLong ? 3 : 4)]();
+        else new Shop(swarm).AddFeatures(targetsWork: random.NextBool(0.25));
+    }
 
     public T Choose<T>(params IReadOnlyList<T> choices) => choices[Random.NextInt(choices.Count)];
 
@@ -169,7 +177,8 @@ internal sealed class Shop
     public IEnumerable<Incident> FindRecent(TimeSpan duration) =>
         Swarm.Incidents.Where(one => one.EndedAt > Swarm.Now - duration && one.Fault != Faults.TargetedAtRaft);
 
-    private void AddFeatures()
+    /// <param name="targetsWork">Seldom true, because the rules with short limits need faults that come alone.</param>
+    private void AddFeatures(bool targetsWork)
     {
         Add(Faults.All.Except([Faults.Upgrade, Faults.Rollback]).Concat(Release.GetFaults()));
 
@@ -187,7 +196,7 @@ internal sealed class Shop
         if (hasParts) AddParts(hasMain);
         if (Random.NextBool(0.55)) Cleaner.AddTo(this);
 
-        Swarm.With([.. faults.Select(Themes.Choose(this))]);
+        Swarm.With([.. faults.Select(Themes.Choose(this)).Select(fault => targetsWork ? fault : fault with { TargetedWeight = 0 })]);
         Swarm.WithNodes(NodeCount, RegisterProcess);
         if (hasParts) Swarm.WithClients(Choose(1, 2, 2, 3), RegisterProcess);
         if (BecomesIdle) Swarm.WithIdleEnd(() => IsIdle = true);

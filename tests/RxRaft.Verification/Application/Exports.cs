@@ -1,0 +1,107 @@
+using System.IO;
+using System.Threading;
+using System.Threading.Tasks;
+using Microsoft.Extensions.DependencyInjection;
+using RxRaft.Hosting;
+
+namespace RxRaft.Verification.Application;
+
+/// <summary>Work that calls a partner, and may fail only after minutes: as leader work, a singleton service or a nightly job.</summary>
+internal sealed class Exports(Swarm swarm)
+{
+    public const string Down = "partner is down", Silent = "partner does not answer", Deadly = "job kills its process";
+    public const string GivenUp = "a job that kills its process is slowed down";
+
+    private const int MaxUnreportedFailures = 3, MaxQuickDeaths = 4;
+
+    private static readonly TimeSpan Step = TimeSpan.FromSeconds(2);
+
+    /// <summary>Enough for three timeouts in each of two processes.</summary>
+    private static readonly TimeSpan MaxUnreportedTime = TimeSpan.FromMinutes(12);
+
+    private readonly System.Collections.Generic.HashSet<string> active = [];
+    private readonly System.Collections.Generic.List<TimeSpan> deaths = [];
+    private TimeSpan timeout = TimeSpan.FromSeconds(100), servedAt;
+    private int failuresInRow;
+
+    private bool KeepsFailing => failuresInRow >= MaxUnreportedFailures && swarm.Now - servedAt > MaxUnreportedTime;
+
+    public static string GetReportRule(string work) => $"{work} that keeps failing is reported";
+
+    public void AddAsLeaderWork()
+    {
+        swarm.WithNodes(services => services.AddSingleton(this).AddRaft(_ => { }).AddLeaderService<Export>());
+        AddRules("leader work");
+    }
+
+    public void AddAsSingleton()
+    {
+        AddReplicas(raft => raft.AddSingletonService<Export>("export"));
+        AddRules("a service");
+    }
+
+    public void AddAsJob()
+    {
+        timeout = TimeSpan.FromSeconds(400);
+        AddReplicas(raft => raft.AddJob<Export>("export", "0 3 * * *"));
+        AddRules("a job");
+        swarm.With(CreateFault(Deadly));
+    }
+
+    private void AddReplicas(Action<RaftClusterBuilder> register) => swarm
+        .WithNodes(services => services.AddRaft(_ => { }).AddWorkers())
+        .WithClients(3, services => register(services.AddSingleton(this).AddRaftClient(_ => { })));
+
+    private void AddRules(string work) => swarm
+        .With(CreateFault(Down), CreateFault(Silent))
+        .Eventually("exports are done", () => active.Count > 0 || swarm.Now - servedAt < 5 * Step, Shop.RecoveryLimit)
+        .HoldsOrIsReported(GetReportRule(work), () => !KeepsFailing, subject: "export");
+
+    private Fault CreateFault(string name) => new(name, incident =>
+    {
+        active.Add(name);
+        incident.OnEnd(() => active.Remove(name));
+    })
+    {
+        CanLast = true,
+        Weight = 8,
+        Alarms = [AlarmKind.LeaderWorkStuck, AlarmKind.PartitionsUnserved, AlarmKind.JobOverdue],
+    };
+
+    private async Task CallPartnerAsync(SwarmProcess process, TimeProvider time, CancellationToken stop)
+    {
+        var end = swarm.Now + timeout;
+        do await Task.Delay(Step, time, stop);
+        while (active.Contains(Silent) && swarm.Now < end);
+
+        if (active.Contains(Deadly)) await DieAsync(process);
+        if (active.Count > 0)
+        {
+            failuresInRow++;
+            throw new IOException("The export has failed");
+        }
+        failuresInRow = 0;
+        servedAt = swarm.Now;
+    }
+
+    /// <summary>As when it runs out of memory.</summary>
+    private async Task DieAsync(SwarmProcess process)
+    {
+        deaths.RemoveAll(at => swarm.Now - at > TimeSpan.FromMinutes(2));
+        deaths.Add(swarm.Now);
+        swarm.Assert(GivenUp, deaths.Count <= MaxQuickDeaths, $"it has killed {deaths.Count} processes within two minutes");
+        process.Kill();
+        await Task.Yield();
+    }
+
+    private sealed class Export(Exports exports, SwarmProcess process, TimeProvider time) : ILeaderService, ISingletonService, IScheduledJob
+    {
+        public async Task ExecuteAsync(long fencingToken, CancellationToken stop)
+        {
+            while (true) await exports.CallPartnerAsync(process, time, stop);
+        }
+
+        public Task ExecuteAsync(JobRun run, CancellationToken cancellationToken) =>
+            exports.CallPartnerAsync(process, time, cancellationToken);
+    }
+}
