@@ -31,6 +31,7 @@ internal static class CounterSwarm
     })
     {
         Targets = fault.Targets,
+        TargetedWeight = 0,
         Alarms = fault.Alarms,
     };
 

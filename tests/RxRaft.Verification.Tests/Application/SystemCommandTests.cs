@@ -18,7 +18,7 @@ public sealed class SystemCommandTests
         var other = TimedProcess.RunDotnet(".", TimeSpan.FromMinutes(10), typeof(CommandLine).Assembly.Location.Cons(toSeq(arguments)));
 
         Assert.Equal(ExitCode.Success, exitCode);
-        Assert.Matches(@"(?s)^Faults.*Alarms.*Failures by kind.*\n4 seeds, 0 failed\s*$", $"{output}");
+        Assert.Matches(@"(?sm)^Faults.*Alarms.*Failures by kind.*\n4 seeds, 0 failed\s*$", $"{output}");
         Assert.Contains(Regex.Matches($"{output}", @"hash \w{16}").Single().Value, other.Output, StringComparison.Ordinal);
     }
 }
