@@ -68,7 +68,8 @@ public sealed class Swarm
     /// <param name="configure">Describes the application and its rules. Called for each run, so create all fakes within it.</param>
     /// <returns>What the runs have done.</returns>
     /// <exception cref="ArgumentException">There is no seed.</exception>
-    /// <inheritdoc cref="Run(ulong, Action{Swarm})"/>
+    /// <exception cref="SwarmFailedException">A rule is broken, or a situation has occurred in no seed.</exception>
+    /// <exception cref="InvalidOperationException">As for a single seed.</exception>
     public static SwarmReport Run(IEnumerable<ulong> seeds, Action<Swarm> configure)
     {
         ArgumentNullException.ThrowIfNull(seeds);

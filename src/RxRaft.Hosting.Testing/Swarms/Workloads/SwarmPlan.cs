@@ -49,12 +49,12 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultSet Kinds
         var size          = ClusterSizes[random.NextInt(ClusterSizes.Count)];
         var isStorageSlow = random.NextBool(0.3);
         var settings      = ChooseProtocol(random);
+        var canFillUp     = kinds.Has(Faults.FullDisk);
         var options       = SimulatedClusterOptions.Create(size, seed) with
         {
             NewMembers    = kinds.Has(Faults.MemberChange) ? [.. CreateNewMembers(size, random.NextInt(3))] : [],
             Network       = ChooseNetworkFaults(random),
-            Storage       = (isStorageSlow ? StorageFaults.Slow : ChooseStorageFaults(random))
-                with { CanFillUp = kinds.Has(Faults.FullDisk) },
+            Storage       = (isStorageSlow ? StorageFaults.Slow : ChooseStorageFaults(random)) with { CanFillUp = canFillUp },
             MaxClockDrift = settings.ClockDriftBound,
             Protocol      = settings with
             {
