@@ -29,7 +29,7 @@ internal sealed class GrantObserver
         return Disposable.Create(() => expected.TryRemove(lease.Id.Number, out _));
     }
 
-    /// <summary>Keeps the observation running. It costs the node a query for each change, so only waiters call this.</summary>
+    /// <summary>Keeps the observation running. Only waiters need it.</summary>
     public IDisposable Observe() => observation.Subscribe();
 
     /// <summary>Takes the result of a release, which names the waiters of this provider that have got the lock.</summary>

@@ -121,12 +121,13 @@ public interface IRaftClient<TState, TCommand, TResult>
     /// A cold observable. It fails with a <see cref="RaftRequestException"/> if the query is rejected or a value cannot be read. It
     /// completes when the node or client is disposed, and fails with the reason when the node in this process halts.
     /// </returns>
-    /// <exception cref="ArgumentException">The argument cannot be serialized.</exception>
+    /// <exception cref="ArgumentException">The argument cannot be serialized, or at a node, <c>ChangedBy</c> has a wrong type.</exception>
     /// <remarks>
     /// §6.4. The first value is read linearizably, without a time limit. So values never go back in time, also across fail-overs and
     /// restarts, unless the cluster is restored. Of changes in quick succession only the last may arrive. Without a leader nothing arrives,
     /// so silence does not prove that a value is still current. Observers run outside the node, one value at a time, and may block. One
-    /// that throws is unsubscribed.
+    /// that throws is unsubscribed. The node runs the query after each change of the state, once for all observers of the same argument,
+    /// unless <c>ChangedBy</c> excludes that change. A node accepts up to <see cref="Limits.MaxObservers"/> observers.
     /// </remarks>
     IObservable<(LogIndex Index, T Result)> Observe<TArgument, T>(RaftQuery<TState, TArgument, T> query, TArgument argument);
 

@@ -8,6 +8,7 @@ internal sealed class NodeStateMachines(NodeRuntime runtime) : IPartVisitor<Raft
 {
     private readonly List<IEntryApplier> appliers = [];
     private readonly Dictionary<string, RaftNode> parts = [];
+    private readonly Dictionary<string, Func<KeyValuePair<string, QueryCounters>[]>> queryCounters = [];
 
     public NodeRuntime Runtime => runtime;
 
@@ -39,11 +40,16 @@ internal sealed class NodeStateMachines(NodeRuntime runtime) : IPartVisitor<Raft
 
     public RaftNode? FindPart(string name) => parts.GetValueOrDefault(name);
 
+    /// <summary>Returns the counters of all queries that have had observers. Thread-safe.</summary>
+    public IEnumerable<(string Part, string Query, QueryCounters Counters)> GetQueryCounters() =>
+        queryCounters.SelectMany(part => part.Value(), (part, query) => (part.Key, query.Key, query.Value));
+
     RaftNode IPartVisitor<RaftNode>.Visit<TState, TCommand, TResult>(RaftPart<TState, TCommand, TResult> part)
     {
         var view = new RaftNode<TState, TCommand, TResult>(this, part.Name, part.StateMachine);
         if (part.Name != PartLevel.Main) view.Queries.Offer(part.Queries);      // those of the main one come with ServeClients
         appliers.Add(view.Applier);
+        queryCounters.Add(part.Name, view.LiveQueries.GetCounters);
         return view;
     }
 

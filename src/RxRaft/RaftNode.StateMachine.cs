@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Collections.Generic;
-using System.Reactive.Linq;
 using System.Reactive.Subjects;
 using System.Threading;
 using System.Threading.Tasks;
@@ -31,9 +30,10 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
         internalClient = new(CreateChannel(runtime.Clients.Internal));
         streams = new(channel, MeasureAttempt);
         Queries = new(Id);
-        localQueries = new(Queries);
         Feed = new(stateMachine, runtime.View, runtime.Clients.Internal, runtime.Threads.Timers, runtime.Threads.Observers);
         runtime.Observers.EndWithNode(Feed.OnStopped);
+        LiveQueries = StartLiveQueries();
+        localQueries = new(Queries, LiveQueries, runtime.Clients.Internal, runtime.Threads.Observers);
         var sampled = AddChecks(stateMachine, runtime);
         var settings = runtime.Options.Protocol;
         Applier = new(
@@ -52,7 +52,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
     }
 
     /// <inheritdoc/>
-    public IObservable<(LogIndex Index, TState State)> States => Runtime.Observers.Guard(ObserveCurrentStates());
+    public IObservable<(LogIndex Index, TState State)> States => Runtime.Observers.Guard(localQueries.ObserveStates());
 
     bool IStreamContext.CanBlock => Runtime.Threads.Observers.IsConcurrent;
 
@@ -70,6 +70,8 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
     private protected override bool OwnsNode => Part == PartLevel.Main;
 
     internal QueryTable<TState, TCommand, TResult> Queries { get; }
+
+    internal LiveQueries<TState, TCommand, TResult> LiveQueries { get; }
 
     internal NodeFeed<TState, TCommand, TResult> Feed { get; }
 
@@ -202,7 +204,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
 
     /// <inheritdoc/>
     public IObservable<(LogIndex Index, T Result)> Observe<TArgument, T>(RaftQuery<TState, TArgument, T> query, TArgument argument) =>
-        Runtime.Observers.Guard(localQueries.Observe(query, argument, ObserveCurrentStates()));
+        Runtime.Observers.Guard(localQueries.Observe(query, argument));
 
     /// <summary>Returns the latest state of this node at once, also without a quorum. <b>It may be arbitrarily old.</b></summary>
     /// <returns>The state, and the index of the entry applied last. Of two states from any nodes, the higher index is the newer.</returns>
@@ -296,8 +298,23 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
         return new SampledStateMachine<TState, TCommand, TResult>(machine, depth, () => runtime.View.Now);
     }
 
-    private IObservable<(LogIndex Index, TState State)> ObserveCurrentStates() => CurrentStates.Observe(Feed, Runtime.Clients.Internal)
-        .DistinctUntilChanged(latest => latest.State, EqualityComparer<TState>.Create(NodeFeed<TState, TCommand, TResult>.IsSame));
+    private LiveQueries<TState, TCommand, TResult> StartLiveQueries()
+    {
+        var (options, threads) = (Runtime.Options, Runtime.Threads.Observers.CreateFairShare());
+        var services = new LiveQueryServices<TState, TCommand, TResult>(
+            Feed, StateMachine.CommandSerializer, Queries, Now, Runtime.Threads.Timers,
+            CreateScheduler: () => threads.IsConcurrent ? new PacedScheduler(threads, ObserverThreads.Instance.Timer, Now) : threads,
+            ChecksEachState: options.IsDeterminismChecked || options.Simulation.ReportWrongKeys is not null,
+            options.Simulation.ReportWrongKeys ?? options.Host?.LogWrongKeys ?? WriteToStandardError);
+        var live = new LiveQueries<TState, TCommand, TResult>(services, options.Protocol.Limits.MaxObservers);
+        Feed.Advanced += live.Wake;
+        Runtime.Observers.EndWithNode(live.End);
+        return live;
+
+        MonotonicTime Now() => Runtime.View.Now;
+
+        void WriteToStandardError(string problem, Exception? failure) => Console.Error.WriteLine($"RxRaft at {Id}: {problem} {failure}");
+    }
 
     private RequestOutcome<(LogIndex Index, TState State)> TryReadStale() => LatestState is { Index.Value: > 0 } latest
         ? new RequestOutcome<(LogIndex, TState)>.Applied(latest)

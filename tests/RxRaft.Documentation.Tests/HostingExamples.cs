@@ -79,8 +79,10 @@ public sealed class HostingExamples
         Assert.Equal(403, (int)(await client.GetAsync("/raft/backup")).StatusCode);
     }
 
-    [Fact]
-    public async Task Browser_gets_the_balance_of_one_account_and_continues_after_its_last_event()
+    [Theory]
+    [InlineData("events")]
+    [InlineData("deposits")]
+    public async Task Browser_gets_the_balance_of_one_account_and_continues_after_its_last_event(string route)
     {
         var builder = WebApplication.CreateSlimBuilder([.. CreateArguments(), "--urls=http://127.0.0.1:0"]);
         builder.Services.AddRaft(builder.Configuration.GetSection("Raft"), new Bank());
@@ -94,6 +96,22 @@ public sealed class HostingExamples
         app.MapRaftFeed<ImmutableDictionary<string, long>, Deposit, long>("/accounts/{name}/events",
             reset: (accounts, http) => accounts.GetValueOrDefault($"{http.GetRouteValue("name")}"),
             applied: (item, http) => item.Command.Account == $"{http.GetRouteValue("name")}" ? item.Result : null);
+        // end
+
+        // example
+        var ownAccount = new FeedFilter<ImmutableDictionary<string, long>, Deposit, long, string>(
+            "own-account",
+            selectState: (accounts, name) => accounts.Clear().Add(name, accounts.GetValueOrDefault(name)),
+            keys: (deposit, _) => [deposit.Account]);
+        // end
+
+        var bank = app.Services.GetRequiredService<IRaftClient<ImmutableDictionary<string, long>, Deposit, long>>();
+
+        // example
+        app.MapRaftFeed<ImmutableDictionary<string, long>, Deposit, long>("/accounts/{name}/deposits",
+            read: (http, after, end) => bank.ReadChangesAsync(ownAccount, $"{http.GetRouteValue("name")}", after, cancellationToken: end),
+            reset: (accounts, _) => accounts.Values.Single(),
+            applied: (item, _) => item.Result);
         // end
 
         await app.StartAsync();
@@ -110,7 +128,7 @@ public sealed class HostingExamples
         {
             using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false, MaxResponseDrainSize = 0 });
             if (lastId is not null) client.DefaultRequestHeaders.Add("Last-Event-ID", lastId);
-            await using var events = await client.GetStreamAsync($"{app.Urls.Single()}/accounts/ada/events");
+            await using var events = await client.GetStreamAsync($"{app.Urls.Single()}/accounts/ada/{route}");
             return await SseParser.Create(events).EnumerateAsync().FirstAsync();
         }
     }

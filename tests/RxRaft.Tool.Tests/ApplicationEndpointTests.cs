@@ -124,6 +124,7 @@ public sealed class ApplicationEndpointTests : IAsyncLifetime
 
     [Theory]
     [InlineData(RejectionCause.TooManySubscribers, "RaftFeedRefused")]
+    [InlineData(RejectionCause.InvalidRequest, "RaftFeedResetFailed")]
     [InlineData(RejectionCause.QueryFailed, "RaftFeedEventFailed RaftFeedResetFailed")]
     public async Task Rejected_feed_is_logged_once_for_all_browsers_and_tried_again_later(RejectionCause cause, string logged)
     {

@@ -86,6 +86,10 @@ internal sealed class FeedEndpoint<TState, TCommand, TResult>(
         {
             return Recover(failure, after, events);         // a filter has thrown, or a remote client cannot read the item
         }
+        catch (RaftRequestException failure) when (failure.Cause == RejectionCause.InvalidRequest)
+        {
+            return Recover(failure, after: null, events);   // the nodes do not offer the filter, or refuse its argument
+        }
     }
 
     /// <summary>Handles an item that would fail again after each reconnection. A reset skips it, and contains its effect.</summary>

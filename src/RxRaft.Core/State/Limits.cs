@@ -102,6 +102,13 @@ public sealed record Limits
     /// </summary>
     public int MaxFeedSubscribers { get; init; } = 10_000;
 
+    /// <summary>
+    /// The maximum number of subscriptions to <c>Observe</c> and <c>States</c> at a node, local and remote ones together. Each part is
+    /// counted separately. A subscription above the limit is rejected with <see cref="RejectionCause.TooManySubscribers"/>.
+    /// Default: 200,000.
+    /// </summary>
+    public int MaxObservers { get; init; } = 200_000;
+
     /// <summary>The <see cref="MaxBacklogBytes"/> in force.</summary>
     internal long BacklogLimit => MaxBacklogBytes ?? 64 << 20;
 
@@ -125,7 +132,7 @@ public sealed record Limits
         Check(MaxPendingProposals), Check(BacklogLimit, nameof(MaxBacklogBytes)), Check(MaxPendingReads), Check(SnapshotChunkBytes),
         Check(MaxInflightChunks), Check(MaxSessions), Check(MaxPromotionLag), Check(MaxIdempotencyKeys),
         Check(IdempotencyLimit, nameof(MaxIdempotencyBytes)),
-        Check(MaxFeedCommands), Check(FeedLimit, nameof(MaxFeedBytes)), Check(MaxFeedSubscribers));
+        Check(MaxFeedCommands), Check(FeedLimit, nameof(MaxFeedBytes)), Check(MaxFeedSubscribers), Check(MaxObservers));
 
     private static (bool, string) Check(long limit, [CallerArgumentExpression(nameof(limit))] string name = "") =>
         (limit <= 0, TextFormat.Invariant($"{name} is {limit}: it must be above 0"));

@@ -82,7 +82,8 @@ public enum RejectionCause
     LogFull = 30,
 
     /// <summary>
-    /// A feed has <see cref="Limits.MaxFeedSubscribers"/>, or its process is short of threads or file descriptors. Subscribe again later.
+    /// A node has reached <see cref="Limits.MaxObservers"/> or <see cref="Limits.MaxFeedSubscribers"/>, or its process is short of threads
+    /// or file descriptors. Subscribe again later.
     /// </summary>
     TooManySubscribers = 40,
 

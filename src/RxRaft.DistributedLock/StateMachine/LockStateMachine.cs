@@ -14,7 +14,9 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : ILeaseStateM
     public static readonly LockStateMachine Instance = new();
 
     /// <summary>One observation of this query serves all waiters of a client.</summary>
-    public static readonly RaftQuery<LockTable, Guid, Grant[]> Grants = new("grants", (table, client) => table.GetGrants(client));
+    public static readonly RaftQuery<LockTable, Guid, Grant[]> Grants =
+        new RaftQuery<LockTable, Guid, Grant[]>("grants", (table, client) => table.GetGrants(client))
+            .ChangedBy(LockTable.FindClientsWithOtherGrants);
 
     public static readonly RaftPart<LockTable, LockCommand, LockResult> Part = new("locks", Instance, Grants) { Describe = Describe };
 

@@ -20,8 +20,9 @@ internal sealed record LockTable
     public ImmutableSortedDictionary<LockTarget, LockQueue> Queues { get; private init; } =
         ImmutableSortedDictionary.Create<LockTarget, LockQueue>(LockTarget.QueueOrder);
 
-    /// <summary>The holders that have waited, so that those of one client are found without a search through all requests.</summary>
-    private ImmutableSortedSet<LeaseId> FormerWaiters { get; init; } = [];
+    /// <summary>For each client that has any, the numbers of its holders that have waited.</summary>
+    private ImmutableSortedDictionary<Guid, ImmutableSortedSet<long>> FormerWaiters { get; init; } =
+        ImmutableSortedDictionary<Guid, ImmutableSortedSet<long>>.Empty;
 
     public static LockTable FromSnapshot(LockSnapshot snapshot) =>
         snapshot.Requests.Aggregate(Empty, (table, request) => table.Add(request)) with
@@ -30,32 +31,46 @@ internal sealed record LockTable
             ExpiredCount = snapshot.ExpiredCount,
         };
 
+    /// <summary>Returns the clients for which <see cref="GetGrants"/> may differ between two tables.</summary>
+    public static IEnumerable<Guid> FindClientsWithOtherGrants(LockTable before, LockTable after) =>
+        before.FormerWaiters == after.FormerWaiters
+            ? []
+            : before.FormerWaiters.Keys.Concat(after.FormerWaiters.Keys)
+                .Where(client => before.GetFormerWaiters(client) != after.GetFormerWaiters(client));
+
     public LockSnapshot ToSnapshot() => new(Leases, [.. Requests.Values], ExpiredCount);
 
     /// <summary>Returns the locks that a client has got after waiting, and still holds.</summary>
-    public Grant[] GetGrants(Guid client)
-    {
-        var (start, end) = (FormerWaiters.IndexOf(new(client, long.MinValue)), FormerWaiters.IndexOf(new(client, long.MaxValue)));
-        (start, end) = (start < 0 ? ~start : start, end < 0 ? ~end : end + 1);
-        return [.. Enumerable.Range(start, end - start).Select(i => new Grant(FormerWaiters[i].Number, Requests[FormerWaiters[i]].Token))];
-    }
+    public Grant[] GetGrants(Guid client) =>
+        [.. GetFormerWaiters(client).Select(number => new Grant(number, Requests[new(client, number)].Token))];
 
     public LockTable Add(LockRequest request) => this with
     {
         Requests = Requests.Add(request.Key, request),
-        FormerWaiters = request is { HasWaited: true, Token: > 0 } ? FormerWaiters.Add(request.Key) : FormerWaiters,
+        FormerWaiters = ChangeFormerWaiters(request, static (numbers, number) => numbers.Add(number)),
         Queues = request.Target is { } target ? Queues.SetItem(target, GetQueue(target).Add(request)) : Queues,
     };
 
     public LockTable Remove(LockRequest request) => this with
     {
         Requests = Requests.Remove(request.Key),
-        FormerWaiters = FormerWaiters.Remove(request.Key),
+        FormerWaiters = ChangeFormerWaiters(request, static (numbers, number) => numbers.Remove(number)),
         Queues = request.Target is { } target ? SetQueue(target, Queues[target].Remove(request)) : Queues,
     };
 
     /// <summary>Removes a request together with its lease.</summary>
     public LockTable End(LockRequest request) => Remove(request) with { Leases = Leases.Remove(request.Key) };
+
+    private ImmutableSortedSet<long> GetFormerWaiters(Guid client) => FormerWaiters.GetValueOrDefault(client) ?? [];
+
+    private ImmutableSortedDictionary<Guid, ImmutableSortedSet<long>> ChangeFormerWaiters(
+        LockRequest request, Func<ImmutableSortedSet<long>, long, ImmutableSortedSet<long>> change)
+    {
+        if (request is not { HasWaited: true, Token: > 0, Key: var key }) return FormerWaiters;
+
+        var numbers = change(GetFormerWaiters(key.Holder), key.Number);
+        return numbers.IsEmpty ? FormerWaiters.Remove(key.Holder) : FormerWaiters.SetItem(key.Holder, numbers);
+    }
 
     private LockQueue GetQueue(LockTarget target) => Queues.GetValueOrDefault(target) ?? new(target, Holders: 0, Waiters: []);
 

@@ -39,7 +39,7 @@ internal sealed class NodeFactory(
         {
             var metrics    = new RaftMetrics(
                 meterFactory, resolved, () => node is { Completion.IsCompleted: false } ? node.State : null, resources.Transport,
-                outboxes.Measure);
+                outboxes.Measure, () => node!.Machines.GetQueryCounters());
             var storage    = new InstrumentedStorage(resources.Storage, metrics.StorageWriteDuration, environment.Time, history);
             var telemetry  = new NodeTelemetry(eventLogger, metrics, history, environment.Time);
             var hooks      = new HostHooks(telemetry, stopNode)
@@ -47,6 +47,7 @@ internal sealed class NodeFactory(
                 LogObserverFailure = LogObserverFailure,
                 LogWorkFailure     = LogWorkFailure,
                 LogMissingCheck    = loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory).CheckUnavailable,
+                LogWrongKeys       = log.Wrap(loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory)).QueryKeysWrong,
                 Outboxes           = [.. handled],
             };
 

@@ -24,7 +24,8 @@ public sealed class RaftSettings
         (this.client, this.validator, this.process) = (client, validator, process);
 
     /// <summary>All settings of the cluster, now and after changes, with the rules of <c>IRaftClient.Observe</c>.</summary>
-    public IObservable<IReadOnlyDictionary<string, string>> Values => client.States.Select(latest => latest.State.Values);
+    public IObservable<IReadOnlyDictionary<string, string>> Values =>
+        client.Observe(SettingsPart.Values).Select(latest => latest.Result.Values);
 
     /// <summary>Reads all settings of the cluster linearizably, sorted by key. Other sources of the configuration are left out.</summary>
     /// <exception cref="RaftRequestException">The read has timed out, or was rejected.</exception>

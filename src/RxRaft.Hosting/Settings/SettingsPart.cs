@@ -13,8 +13,15 @@ internal static class SettingsPart
     /// <summary>For a stale read, which needs a query.</summary>
     public static readonly RaftQuery<SettingsState, SettingsState> State = new("state", state => state);
 
+    /// <summary>The values without their history. They travel as a state, whose serializer keeps the comparer of the keys.</summary>
+    public static readonly RaftQuery<SettingsState, SettingsState> Values =
+        new RaftQuery<SettingsState, SettingsState>("values", state => SettingsState.Empty with { Values = state.Values })
+        {
+            ResultSerializer = SettingsStateMachine.Instance.StateSerializer,
+        }.ChangedBy<SettingsCommand.Change>().ChangedBy<SettingsCommand.Undo>();
+
     public static RaftPart<SettingsState, SettingsCommand, SettingsResult> Create(SettingsValidator validator) =>
-        new(Name, SettingsStateMachine.Instance, Revision, State, CreateCheck(validator))
+        new(Name, SettingsStateMachine.Instance, Revision, State, Values, CreateCheck(validator))
         {
             Describe = (state, _) => Describe(state),
             Admit = (command, client) => client.Name is { } name ? Sign(command, name) : command,

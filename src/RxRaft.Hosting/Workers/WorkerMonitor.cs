@@ -76,7 +76,7 @@ internal sealed class WorkerMonitor(RaftNode<WorkerTable, WorkerCommand, WorkerR
         public Survey Next(WorkerTable table)
         {
             var before = Streaks.ToDictionary();
-            var names = table.Revision == Table?.Revision
+            var names = table.Groups == Table?.Groups
                 ? Streaks.Select(streak => streak.Name)
                 : table.Groups.Where(group => group.Value.GetPartitions().Any(one => IsUnserved(one.State))).Select(group => group.Key);
             return new(table, [.. names.Select(name => (name, before.GetValueOrDefault(name) + 1))]);

@@ -6,12 +6,8 @@ using System.Text;
 namespace RxRaft.Hosting;
 
 /// <summary>The replicated state of the workers.</summary>
-/// <param name="Revision">Grows with each change of the groups, but not with renewals.</param>
-internal sealed record WorkerTable(LeaseTable Leases, ImmutableSortedDictionary<string, GroupState> Groups, long Revision)
+internal sealed record WorkerTable(LeaseTable Leases, ImmutableSortedDictionary<string, GroupState> Groups)
 {
-    /// <summary>Grows only when a member comes or goes. Each of many members may observe the list of all.</summary>
-    public long MembersRevision { get; init; }
-
     /// <summary>For each holder of leases, and so for each process, the sum of its shares in all groups.</summary>
     public ImmutableSortedDictionary<Guid, int> Loads { get; init; } = ImmutableSortedDictionary<Guid, int>.Empty;
 
@@ -21,9 +17,6 @@ internal sealed record WorkerTable(LeaseTable Leases, ImmutableSortedDictionary<
     /// <summary>By the names of their groups. A job stays when its group is gone, so that it can become overdue.</summary>
     public ImmutableSortedDictionary<string, JobState> Jobs { get; init; } =
         ImmutableSortedDictionary.Create<string, JobState>(StringComparer.Ordinal);
-
-    /// <summary>Grows with each change of the jobs.</summary>
-    public long JobsRevision { get; init; }
 
     public MemberState? Find(MemberKey key) => Groups.GetValueOrDefault(key.Group)?.Members.GetValueOrDefault(key.Id);
 }
@@ -37,7 +30,7 @@ internal sealed class WorkerStateMachine(int maxMembers = 2_000, int maxGroups =
     private const int MaxTextBytes = 256, MaxPartitions = 4_096;
 
     public override WorkerTable InitialState { get; } =
-        new(new(), ImmutableSortedDictionary.Create<string, GroupState>(StringComparer.Ordinal), Revision: 0);
+        new(new(), ImmutableSortedDictionary.Create<string, GroupState>(StringComparer.Ordinal));
 
     /// <summary>Says what is wrong with the arguments of a join.</summary>
     public static Option<string> FindProblem(string group, int partitions, string value) =>
@@ -184,8 +177,6 @@ internal sealed class WorkerStateMachine(int maxMembers = 2_000, int maxGroups =
         {
             Leases = leases,
             Groups = groups,
-            Revision = table.Revision + 1,
-            MembersRevision = table.MembersRevision + (before?.Members.Count == group.Members.Count ? 0 : 1),
             Loads = ReplaceShares(table.Loads, ownLoads, SumShares(group)),
         };
 

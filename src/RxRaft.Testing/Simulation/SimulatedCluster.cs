@@ -46,7 +46,7 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
         Network = new SimulatedNetwork(scheduler, stopwatch, random.Fork(), clockRandom, options.Network, toSeq(Nodes), PublishEvent);
         properties = new ClusterProperties(this) { OnViolation = ThrowInScheduler };
         determinism = new(properties);
-        if (options.CheckDeterminism) options = determinism.AddTo(options);
+        options = determinism.AddTo(options);
         nodesById = NodeMap.From(Nodes.Select(id => (id, new SimulatedNode(
             id, options, scheduler, Network, random.Fork(), () => Now, GetTrueWallClock, PublishEvent, OnEffectStarting)))
             .ToList());

@@ -30,6 +30,9 @@ public sealed record SimulationFailure(string Property, string Detail)
     /// <summary>The property that a command has the same effect and result on every node, and in every process.</summary>
     public const string Determinism = "Determinism";
 
+    /// <summary>The property that the <c>ChangedBy</c> of a query names each observed result that a command changes.</summary>
+    public const string QueryKeys = "Query Keys";
+
     /// <summary>
     /// Identifies the kind of failure: two failures of the same kind are treated as the same. It is the property, with more
     /// detail where possible, but does not depend on node ids, times or counts.

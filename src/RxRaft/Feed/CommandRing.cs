@@ -134,6 +134,9 @@ internal sealed class CommandRing<TResult>(int maxCommands, int maxBytes)
     {
         public int Count => slots?.Length ?? 0;
 
+        /// <summary>What the commands and their results count against the limit.</summary>
+        public int Size => slots?.Sum(slot => slot.Size) ?? 0;
+
         public AppliedCommand<TResult> this[int number]
         {
             get
@@ -141,6 +144,22 @@ internal sealed class CommandRing<TResult>(int maxCommands, int maxBytes)
                 ref var slot = ref slots![number];
                 return new(slot.Index, bytes.AsMemory((int)(slot.Offset - slots[0].Offset), slot.Length), slot.Result);
             }
+        }
+
+        /// <summary>Returns the commands of several copies as one.</summary>
+        public static Copy Join(List<Copy> copies)
+        {
+            var (slots, bytes) = (new List<Slot>(), new List<byte>());
+            foreach (var copy in copies) copy.AddTo(slots, bytes);
+            return new([.. slots], [.. bytes]);
+        }
+
+        private void AddTo(List<Slot> allSlots, List<byte> allBytes)
+        {
+            if (slots is null) return;
+
+            foreach (var slot in slots) allSlots.Add(slot with { Offset = allBytes.Count + slot.Offset - slots[0].Offset });
+            allBytes.AddRange(bytes);
         }
     }
 }

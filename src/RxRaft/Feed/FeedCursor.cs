@@ -8,7 +8,11 @@ namespace RxRaft;
 /// <param name="Item">The reset or the mark.</param>
 /// <param name="Commands">The commands.</param>
 internal sealed record FeedPage<TState, TCommand, TResult>(
-    FeedPosition Position, FeedItem<TState, TCommand, TResult>? Item, CommandRing<TResult>.Copy Commands = default);
+    FeedPosition Position, FeedItem<TState, TCommand, TResult>? Item, CommandRing<TResult>.Copy Commands = default)
+{
+    /// <summary>Whether it has only commands that the cursor's filter includes.</summary>
+    public bool IsFiltered { get; init; }
+}
 
 /// <summary>The place of one subscriber in the feed of a node. One call at a time, except for <see cref="Dispose"/>.</summary>
 /// <remarks>Call <see cref="Read"/> until it returns null, and then <see cref="Wait"/>.</remarks>
@@ -16,9 +20,11 @@ internal sealed class FeedCursor<TState, TCommand, TResult> : IDisposable
 {
     private readonly NodeFeed<TState, TCommand, TResult> feed;
     private readonly long firstConfirmation;
+    private readonly FilterIndex<TState, TCommand, TResult>.Subscriber? index;
     private (LogPosition Entry, TState State) start;
     private long lastMarked;
-    private long seenVersion;
+    private long seenVersion, seenIndexVersion;
+    private bool waitsForIndex;
     private bool isPositionKnown;       // whether the window has confirmed that the position is in its history
     private bool pausesNext;
     private Action? waiter;
@@ -26,14 +32,16 @@ internal sealed class FeedCursor<TState, TCommand, TResult> : IDisposable
 
     /// <param name="feed">The feed.</param>
     /// <param name="after">Null to begin with the state that the node has now.</param>
+    /// <param name="filter">If it has keys, the cursor skips the commands of other keys wherever they are indexed.</param>
     /// <exception cref="RaftRequestException">There is no room for another subscriber.</exception>
-    public FeedCursor(NodeFeed<TState, TCommand, TResult> feed, FeedPosition? after)
+    public FeedCursor(NodeFeed<TState, TCommand, TResult> feed, FeedPosition? after, BoundFilter<TState, TCommand, TResult>? filter = null)
     {
         FeedAdmission.CheckProcess(feed.Observers.FindShortage);
         this.feed = feed;
         Position = after;
         if (after is null) start = feed.Window.Latest;
         firstConfirmation = feed.Confirmations.AddSubscriber();
+        if (filter?.Keyed is var (key, getKeys)) index = feed.GetIndex(getKeys).Subscribe(key);
     }
 
     public FeedPosition? Position { get; private set; }
@@ -46,7 +54,7 @@ internal sealed class FeedCursor<TState, TCommand, TResult> : IDisposable
     {
         if (pausesNext) return null;
 
-        seenVersion = feed.Signal.Version;
+        (seenVersion, seenIndexVersion, waitsForIndex) = (feed.Signal.Version, index?.Version ?? 0, false);
         var end = feed.End;
         var page = feed.History is not { Value: > 0 } history ? null
             : Position is { } position ? ReadAfter(position, history)
@@ -68,7 +76,8 @@ internal sealed class FeedCursor<TState, TCommand, TResult> : IDisposable
         }
 
         waiter = action;
-        feed.Signal.Wait(seenVersion, action);
+        if (waitsForIndex) index!.Wait(seenIndexVersion, action);
+        else feed.Signal.Wait(seenVersion, action);
     }
 
     public void Dispose()
@@ -76,6 +85,7 @@ internal sealed class FeedCursor<TState, TCommand, TResult> : IDisposable
         if (Interlocked.Exchange(ref isDisposed, true)) return;
 
         feed.Confirmations.RemoveSubscriber();
+        index?.Dispose();
         if (waiter is { } action) feed.Signal.Cancel(action);
     }
 
@@ -103,6 +113,11 @@ internal sealed class FeedCursor<TState, TCommand, TResult> : IDisposable
         var confirmation = feed.Confirmations.Latest is { } latest && latest.Number >= firstConfirmation ? latest : null;
         if (Mark(position, confirmation) is { } mark) return mark;
 
+        // The index stops with the node, perhaps before its last commands.
+        var mayUseIndex = isPositionKnown && position.History == history && feed.End is null;
+        if (mayUseIndex && index?.FindAfter(position.Entry) is var (runs, indexedUpTo))
+            return runs is [] ? Mark(SkipTo(indexedUpTo, position), confirmation) : ReadRuns(position, runs);
+
         var page = position.History == history ? feed.Window.Read(position.Entry) : ReadOtherHistory();
 
         // Only a node that is current can tell a position of another history from one that it has not reached yet.
@@ -114,6 +129,21 @@ internal sealed class FeedCursor<TState, TCommand, TResult> : IDisposable
 
         pausesNext = page.IsAtEnd;
         return new(new(history, page.Last), Item: null, page.Commands);
+    }
+
+    private FeedPosition SkipTo(LogPosition indexedUpTo, FeedPosition position)
+    {
+        waitsForIndex = true;
+        Position = position.Index < indexedUpTo.Index ? new(position.History, indexedUpTo) : position;
+        return Position.Value;
+    }
+
+    private FeedPage<TState, TCommand, TResult> ReadRuns(FeedPosition position, CommandRun[] runs)
+    {
+        var page = feed.Window.Read(runs);
+        return page.Reset is var (state, cause)
+            ? CreateReset(new(position.History, page.Last), state, cause)
+            : new(new(position.History, page.Last), Item: null, page.Commands) { IsFiltered = true };
     }
 
     private WindowPage<TState, TResult> ReadOtherHistory()

@@ -8,9 +8,10 @@ internal sealed class FeedReader<TState, TCommand, TResult>(
 {
     private FeedPage<TState, TCommand, TResult>? page;      // only while it has commands left: a state must not stay in memory
     private int nextCommand;
+    private bool wasDecoded;
     private TCommand? filtered;                             // the command that the filter has seen last
 
-    public FeedCursor<TState, TCommand, TResult> Cursor { get; } = new(feed, after);
+    public FeedCursor<TState, TCommand, TResult> Cursor { get; } = new(feed, after, filter);
 
     public bool HasFilter => filter is not null;
 
@@ -36,14 +37,15 @@ internal sealed class FeedReader<TState, TCommand, TResult>(
     {
         var command = page!.Commands[nextCommand];
         var position = page.Position with { Index = command.Index };
-        if (filter is null) return (position, command);
+        wasDecoded = filter is not null && !page.IsFiltered;
+        if (!wasDecoded) return (position, command);
 
         filtered = feed.Decode(position, command.Bytes);
-        return filter.Includes(filtered, command.Result) ? (position, command) : null;
+        return filter!.Includes(filtered, command.Result) ? (position, command) : null;
     }
 
     /// <summary>Deserializes what <see cref="PeekCommand"/> has returned last, unless the filter has needed that already.</summary>
-    public TCommand Decode(FeedPosition position, ReadOnlyMemory<byte> bytes) => HasFilter ? filtered! : feed.Decode(position, bytes);
+    public TCommand Decode(FeedPosition position, ReadOnlyMemory<byte> bytes) => wasDecoded ? filtered! : feed.Decode(position, bytes);
 
     public void TakeCommand()
     {

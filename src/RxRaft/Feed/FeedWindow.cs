@@ -24,6 +24,7 @@ internal sealed class FeedWindow<TState, TResult>(TState initialState, Limits li
 
     private (LogPosition Entry, TState State) latest = (LogPosition.Zero, initialState);
     private LogIndex restoredAt;
+    private long epoch, commandCount;
     private StateStream<(LogIndex Index, TState State)>? states;
 
     /// <summary>Subscribers that keep up read the same page, one after the other.</summary>
@@ -34,7 +35,17 @@ internal sealed class FeedWindow<TState, TResult>(TState initialState, Limits li
         get { lock (gate) return latest; }
     }
 
+    public AppliedState<TState> Current
+    {
+        get { lock (gate) return new(latest.Entry, latest.State, epoch, commandCount); }
+    }
+
     /// <summary>The window has all commands after this index.</summary>
+    public LogIndex LastDropped
+    {
+        get { lock (gate) return Floor; }
+    }
+
     private LogIndex Floor => LogIndex.Max(restoredAt, commands.LastRemoved);
 
     /// <summary>Returns the stream of states. The first call creates it, so a node without observers does not fill it.</summary>
@@ -49,13 +60,15 @@ internal sealed class FeedWindow<TState, TResult>(TState initialState, Limits li
     /// <param name="resultSize">The memory of the command's result, in bytes.</param>
     /// <param name="entry">The position of the entry.</param>
     /// <param name="state">The state after it.</param>
-    /// <param name="isUpgrade">Whether the entry has changed the state without a command.</param>
-    public void Append(in AppliedCommand<TResult>? applied, int resultSize, LogPosition entry, TState state, bool isUpgrade)
+    /// <param name="isConfiguration">Whether it is a configuration. A new feature level or a restore may change the state.</param>
+    public void Append(in AppliedCommand<TResult>? applied, int resultSize, LogPosition entry, TState state, bool isConfiguration)
     {
         lock (gate)
         {
             if (entry.Term != latest.Entry.Term) termStarts.Add(entry);
-            if (isUpgrade) upgrades.Add((entry, state));
+            if (isConfiguration) epoch++;
+            if (isConfiguration && !SameValue.IsSameState(latest.State, state)) upgrades.Add((entry, state));
+            if (applied is not null) commandCount++;
             if (applied is { } command) commands.Add(command, resultSize);
             SetLatest(entry, state);
 
@@ -83,12 +96,14 @@ internal sealed class FeedWindow<TState, TResult>(TState initialState, Limits li
             termStarts.Clear();
             termStarts.Add(last);
             restoredAt = last.Index;
+            epoch++;
             SetLatest(last, state);
         }
     }
 
     /// <summary>Returns what follows an entry.</summary>
-    public WindowPage<TState, TResult> Read(LogPosition after)
+    /// <param name="upTo">The last index to read, which must be after that entry. By default there is no limit.</param>
+    public WindowPage<TState, TResult> Read(LogPosition after, LogIndex? upTo = null)
     {
         CommandRing<TResult>.Range range;
         LogPosition last;
@@ -98,7 +113,7 @@ internal sealed class FeedWindow<TState, TResult>(TState initialState, Limits li
             if (FindReset(after) is { } reset) return reset;
             if (after == latest.Entry) return new(after) { IsAtEnd = true };
 
-            var end = FindPageEnd(after.Index.Next);
+            var end = LogIndex.Min(FindPageEnd(after.Index.Next), upTo ?? latest.Entry.Index);
             range = commands.Find(after.Index, ref end, MaxPageCommands, MaxPageBytes);
             last = new(GetTerm(end), end);
             isAtEnd = last == latest.Entry;
@@ -114,6 +129,26 @@ internal sealed class FeedWindow<TState, TResult>(TState initialState, Limits li
             latestCopy = (after, last, copy);
             return new(last) { Commands = copy, IsAtEnd = isAtEnd };
         }
+    }
+
+    /// <summary>Returns the commands of one or more runs, as far as they fit into a page, or the reset before the first.</summary>
+    public WindowPage<TState, TResult> Read(CommandRun[] runs)
+    {
+        var page = Read(runs[0].After, runs[0].Last);
+        if (page.Reset is not null || runs.Length == 1) return page;
+
+        var (copies, size) = (new List<CommandRing<TResult>.Copy> { page.Commands }, page.Commands.Size);
+        for (var i = 1; i < runs.Length && page.Last.Index == runs[i - 1].Last; i++)
+        {
+            var next = Read(runs[i].After, runs[i].Last);
+            size += next.Commands.Size;
+            if (next.Reset is not null || next.Last.Term != page.Last.Term || size > MaxPageBytes) break;
+
+            copies.Add(next.Commands);
+            page = next;
+        }
+
+        return page with { Commands = CommandRing<TResult>.Copy.Join(copies) };
     }
 
     /// <summary>Sets and publishes the state. Call it within the lock, so that a new stream misses no state.</summary>
@@ -152,6 +187,11 @@ internal sealed class FeedWindow<TState, TResult>(TState initialState, Limits li
         return termStarts[i].Term;
     }
 }
+
+/// <summary>A state, with the last entry that it contains.</summary>
+/// <param name="Epoch">Counts the snapshots and configurations at this node. Within one epoch, only commands change the state.</param>
+/// <param name="CommandCount">Counts the commands that this state machine has applied at this node.</param>
+internal readonly record struct AppliedState<TState>(LogPosition Entry, TState State, long Epoch, long CommandCount);
 
 /// <summary>What follows an entry in a <see cref="FeedWindow{TState, TResult}"/>: commands of one term, or a state.</summary>
 /// <param name="Last">The last entry that the page covers.</param>

@@ -11,6 +11,7 @@ internal sealed class NodeFeed<TState, TCommand, TResult>
     private readonly ResultSizes<TResult> resultSizes;
     private readonly ISerializer<TCommand> serializer;
     private readonly RecentValues<TCommand> decoded;
+    private readonly ConditionalWeakTable<CommandKeys<TCommand, TResult>, FilterIndex<TState, TCommand, TResult>> filterIndexes = [];
     private volatile StrongBox<Exception?>? end;
 
     public NodeFeed(
@@ -29,6 +30,9 @@ internal sealed class NodeFeed<TState, TCommand, TResult>
             Signal.Raise);
     }
 
+    /// <summary>Raised after each entry of this state machine and each snapshot, on the thread that applies them.</summary>
+    public event Action? Advanced;
+
     public ObserverScheduler Observers { get; }
 
     public FeedWindow<TState, TResult> Window { get; }
@@ -46,14 +50,18 @@ internal sealed class NodeFeed<TState, TCommand, TResult>
     /// <summary>Null while the node runs. Then it contains the reason of a halt, or null.</summary>
     public StrongBox<Exception?>? End => end;
 
-    /// <summary>Reads a command of the window. All subscribers that keep up get the same object. Thread-safe.</summary>
-    public TCommand Decode(FeedPosition position, ReadOnlyMemory<byte> bytes)
-    {
-        if (Confirmations.SubscriberCount <= 1) return serializer.Deserialize(bytes);
+    /// <summary>Returns the index that all subscribers of a filter with keys share. Thread-safe.</summary>
+    public FilterIndex<TState, TCommand, TResult> GetIndex(CommandKeys<TCommand, TResult> getKeys) =>
+        filterIndexes.GetValue(getKeys, _ => new(this, getKeys));
 
-        // A copy, because the command may keep its bytes, and with them those of a whole page.
-        return decoded.TryGet(position, out var command) ? command : decoded.Add(position, serializer.Deserialize(bytes.ToArray()));
-    }
+    /// <summary>Reads a command of the window. All subscribers that keep up get the same object. Thread-safe.</summary>
+    public TCommand Decode(FeedPosition position, ReadOnlyMemory<byte> bytes) =>
+        Confirmations.SubscriberCount <= 1 ? serializer.Deserialize(bytes) : DecodeShared(position, bytes);
+
+    /// <summary>Reads a command that others may need too. Thread-safe.</summary>
+    /// <remarks>It reads a copy, because the command may keep its bytes, and with them those of a whole page.</remarks>
+    public TCommand DecodeShared(FeedPosition position, ReadOnlyMemory<byte> bytes) =>
+        decoded.TryGet(position, out var command) ? command : decoded.Add(position, serializer.Deserialize(bytes.ToArray()));
 
     /// <summary>Call it before each entry, on the thread that applies it.</summary>
     public void OnApplying()
@@ -68,18 +76,19 @@ internal sealed class NodeFeed<TState, TCommand, TResult>
     /// <param name="isConfiguration">Whether it is a configuration. A new feature level or a restore may change the state.</param>
     public void OnApplied(in AppliedCommand<TResult>? command, LogPosition entry, TState state, bool isConfiguration)
     {
-        var isUpgrade = isConfiguration && !IsSame(Window.Latest.State, state);
         var resultSize = RuntimeHelpers.IsReferenceOrContainsReferences<TResult>() && command is { } applied
             ? resultSizes.Measure(applied.Result, applied.Bytes.Length, state)
             : 0;
-        Window.Append(command, resultSize, entry, state, isUpgrade);
+        Window.Append(command, resultSize, entry, state, isConfiguration);
         Signal.Raise();
+        Advanced?.Invoke();
     }
 
     public void OnRestored(LogPosition last, TState state)
     {
         Window.Restore(last, state);
         Signal.Raise();
+        Advanced?.Invoke();
     }
 
     /// <param name="reason">Why the node has halted; null if it has stopped on request.</param>
@@ -89,8 +98,4 @@ internal sealed class NodeFeed<TState, TCommand, TResult>
         Signal.Raise();
         States.End(reason);
     }
-
-    /// <summary>Compares without looking into a class, which may be large.</summary>
-    public static bool IsSame(TState? before, TState? after) =>
-        typeof(TState).IsValueType ? Equals(before, after) : ReferenceEquals(before, after);
 }

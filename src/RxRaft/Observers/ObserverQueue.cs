@@ -9,7 +9,7 @@ namespace RxRaft;
 /// The observer takes all waiting values as one batch. Adding a value never waits for the observer, and wakes a thread only if no delivery
 /// runs or is planned. Rx's <c>ObserveOn</c> has no bound, wakes a thread for each value, and lets an error overtake values.
 /// </remarks>
-internal sealed class ObserverQueue<T> : IDisposable
+internal sealed class ObserverQueue<T> : IObserver<T>, IDisposable
 {
     /// <summary>More than a node applies between two batches at full speed.</summary>
     public const int Capacity = 65_536;
@@ -81,6 +81,12 @@ internal sealed class ObserverQueue<T> : IDisposable
     }
 
     public void Dispose() => isDisposed = true;
+
+    void IObserver<T>.OnNext(T value) => Add(value);
+
+    void IObserver<T>.OnError(Exception error) => End(error);
+
+    void IObserver<T>.OnCompleted() => End(error: null);
 
     private bool TryPlanBatch()
     {

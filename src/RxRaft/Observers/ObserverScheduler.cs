@@ -23,6 +23,9 @@ internal abstract class ObserverScheduler
     /// <inheritdoc cref="Run"/>
     public virtual void RunAfterPause(Action action) => Run(action);
 
+    /// <summary>Returns a scheduler on the same threads, for large bursts of work. See <see cref="FairScheduler"/>.</summary>
+    public ObserverScheduler CreateFairShare() => IsConcurrent ? new FairScheduler(this) : this;
+
     /// <summary>Marks work of the node, until the result is disposed. No action starts on the calling thread within that work.</summary>
     public virtual NodeScope EnterNode() => default;
 

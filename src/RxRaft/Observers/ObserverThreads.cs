@@ -73,6 +73,9 @@ internal sealed class ObserverThreads : ObserverScheduler
 
     public override ObserverScheduler Handlers => ForHandlers;
 
+    /// <summary>A timer that outlives the nodes, so that observers still learn that their node has stopped.</summary>
+    public IScheduler Timer => timer;
+
     public override string? FindShortage(Headroom headroom) => ProcessHeadroom.FindShortage(headroom);
 
     public override void Run(Action action)

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Collections.Generic;
-using System.Linq;
 using Rejected = RxRaft.Protocol.RequestOutcome.Rejected;
 
 namespace RxRaft;
@@ -10,7 +9,7 @@ internal sealed class QueryTable<TState, TCommand, TResult>(NodeId node)
 {
     private volatile Dictionary<string, RaftQuery>? offered;
 
-    public IEnumerable<RaftQuery> Offered => offered?.Values ?? Enumerable.Empty<RaftQuery>();
+    public NodeId Node => node;
 
     /// <summary>Accepts only these queries and filters from now on.</summary>
     /// <exception cref="ArgumentException">Two have one name, or one is for other types or lacks a JSON contract.</exception>
@@ -23,6 +22,7 @@ internal sealed class QueryTable<TState, TCommand, TResult>(NodeId node)
                 throw new ArgumentException($"The query '{query.Name}' reads a {query.StateType}, but the state is a {typeof(TState)}");
             if (query is IFeedFilter and not IFeedFilter<TState, TCommand, TResult>)
                 throw new ArgumentException($"The filter '{query.Name}' is for other types than those of the state machine");
+            RequireOwnCommands(query);
             query.RequireContracts();
             if (!byName.TryAdd(query.Name, query)) throw new ArgumentException($"Two queries have the name '{query.Name}': rename one");
         }
@@ -30,7 +30,32 @@ internal sealed class QueryTable<TState, TCommand, TResult>(NodeId node)
         offered = byName;
     }
 
-    public RaftQuery? Find(string name) => offered?.GetValueOrDefault(name);
+    /// <exception cref="ArgumentException">The query declares a type that no command or result can have.</exception>
+    public static void RequireOwnCommands(RaftQuery query)
+    {
+        foreach (var rule in query.Rules.OfType<ChangeRule.OfCommands>())
+        {
+            Require(rule.CommandType, typeof(TCommand), "commands");
+            Require(rule.ResultType, typeof(TResult), "results of commands");
+        }
+
+        void Require(Type declared, Type actual, string subject)
+        {
+            var mayImplement = declared.IsInterface && !actual.IsSealed;
+            if (!declared.IsAssignableTo(actual) && !declared.IsAssignableFrom(actual) && !mayImplement)
+                throw new ArgumentException($"ChangedBy of the query '{query.Name}' takes a {declared}, but the {subject} are {actual}");
+        }
+    }
+
+    public Either<Rejected, RaftQuery> Find(QueryCall call) =>
+        (offered is null ? call.Definition : offered.GetValueOrDefault(call.Name)) is { } query
+            ? query
+            : new Rejected(RejectionCause.InvalidRequest, $"{node} has no query '{Handshake.SanitizeForLog(call.Name)}': "
+                + "pass it to ServeClients at every node, before a client uses it");
+
+    /// <summary>Reads an argument, for its observers.</summary>
+    public Either<Rejected, LiveResult> BindResult(RaftQuery query, Fingerprint argument) =>
+        Bind(query, argument, static (query, argument) => query.BindResult(argument));
 
     /// <summary>Reads an argument, and returns a function that writes the result for a state.</summary>
     public Either<Rejected, Action<object?, IBufferWriter<byte>>> BindQuery(QueryCall call) =>
@@ -42,9 +67,11 @@ internal sealed class QueryTable<TState, TCommand, TResult>(NodeId node)
         var filter = query as IFeedFilter<TState, TCommand, TResult> ?? throw new InvalidOperationException("It is not a filter");
         var bound = filter.Bind(argument);
         var includes = ((TCommand Command, TResult Result) applied) => bound.Includes(applied.Command, applied.Result);
-        return new BoundFilter<TState, TCommand, TResult>(
-            state => RunFilter(call.Name, bound.SelectState, state),
-            (command, result) => RunFilter(call.Name, includes, (command, result)));
+        return bound with
+        {
+            SelectState = state => RunFilter(call.Name, bound.SelectState, state),
+            Includes = (command, result) => RunFilter(call.Name, includes, (command, result)),
+        };
     });
 
     /// <summary>Creates the rejection for an exception of a query, a filter or their serializers.</summary>
@@ -67,19 +94,19 @@ internal sealed class QueryTable<TState, TCommand, TResult>(NodeId node)
         }
     }
 
-    private Either<Rejected, T> Bind<T>(QueryCall call, Func<RaftQuery, ReadOnlyMemory<byte>, T> bind)
+    private Either<Rejected, T> Bind<T>(QueryCall call, Func<RaftQuery, ReadOnlyMemory<byte>, T> bind) =>
+        Find(call).Bind(query => Bind(query, call.Argument, bind));
+
+    private Either<Rejected, T> Bind<TArgument, T>(RaftQuery query, TArgument argument, Func<RaftQuery, TArgument, T> bind)
     {
-        if ((offered is null ? call.Definition : Find(call.Name)) is not { } query)
-            return new Rejected(RejectionCause.InvalidRequest, $"{node} has no query '{Handshake.SanitizeForLog(call.Name)}': "
-                + "pass it to ServeClients at every node, before a client uses it");
         try
         {
-            return bind(query, call.Argument);
+            return bind(query, argument);
         }
         catch (Exception failure)
         {
             return new Rejected(RejectionCause.InvalidRequest,
-                $"{node} cannot read the argument of the query '{call.Name}': {Handshake.SanitizeForLog(failure.Message)}");
+                $"{node} cannot read the argument of the query '{query.Name}': {Handshake.SanitizeForLog(failure.Message)}");
         }
     }
 }

@@ -1,4 +1,7 @@
 using System.Buffers;
+using System.Collections.Generic;
+using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 
 namespace RxRaft;
@@ -18,6 +21,9 @@ public abstract class RaftQuery
 
     internal abstract Type StateType { get; }
 
+    /// <summary>What <c>ChangedBy</c> has declared. Without a rule, every new state may change every result.</summary>
+    internal ImmutableArray<ChangeRule> Rules { get; private protected set; } = [];
+
     /// <exception cref="ArgumentException">The argument or the result has no JSON contract.</exception>
     internal abstract void RequireContracts();
 
@@ -31,11 +37,8 @@ public abstract class RaftQuery
                 + "that is not private, and sets neither UseStringEnumConverter nor GenerationMode.Serialization");
     }
 
-    /// <summary>Returns a number of a state that grows whenever a result may change. Without it, that is assumed of every entry.</summary>
-    internal Func<object?, long>? GetRevision { get; init; }
-
-    /// <summary>Returns a function that finds the object in a state from which the result comes; null if that is not known.</summary>
-    internal virtual Func<object?, object?>? BindSource(ReadOnlyMemory<byte> argument) => null;
+    /// <summary>Reads an argument, for an observer.</summary>
+    internal abstract LiveResult BindResult(Fingerprint argument);
 
     /// <summary>Reads an argument, and returns a function that writes the result for a state.</summary>
     internal abstract Action<object?, IBufferWriter<byte>> BindWriter(ReadOnlyMemory<byte> argument);
@@ -47,21 +50,22 @@ public abstract class RaftQuery
 /// <typeparam name="TResult">What the client gets.</typeparam>
 public class RaftQuery<TState, TArgument, TResult> : RaftQuery
 {
-    private readonly Func<TState, TArgument, TResult> read;
-
     /// <summary>Defines a query.</summary>
     /// <param name="name">Not empty, and unique among the queries of a node.</param>
     /// <param name="read">
-    /// Computes the result. If it throws, the request is rejected. Runs at a node, on a thread of RxRaft. It delays the other queries
-    /// of the same client.
+    /// Computes the result from its two arguments alone. If it throws, the request is rejected. Runs at a node, on a thread of RxRaft.
+    /// In a read, it delays the other reads of the same client. For an observer, it delays the other observers of this query.
     /// </param>
     /// <exception cref="ArgumentException">The name is empty.</exception>
     public RaftQuery(string name, Func<TState, TArgument, TResult> read) : base(name)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         ArgumentNullException.ThrowIfNull(read);
-        this.read = read;
+        Read = read;
     }
+
+    /// <summary>Defines the query without a name, which reads the whole state.</summary>
+    internal RaftQuery(Func<TState, TArgument, TResult> read) : base("") => Read = read;
 
     /// <summary>Converts the argument. By default JSON.</summary>
     public ISerializer<TArgument> ArgumentSerializer { get; init; } =
@@ -72,34 +76,129 @@ public class RaftQuery<TState, TArgument, TResult> : RaftQuery
 
     internal override Type StateType => typeof(TState);
 
+    internal Func<TState, TArgument, TResult> Read { get; }
+
+    /// <summary>Declares for which arguments a type of command may change the result. The query then runs only for those.</summary>
+    /// <typeparam name="TCommand">The command type of the state machine, or a subtype. Derived types count too.</typeparam>
+    /// <param name="keys">Returns those arguments, as in <c>(Deposit deposit) => [deposit.Account]</c>. Too many do no harm.</param>
+    /// <returns>A copy of this query with one more declaration. Pass that copy to <c>ServeClients</c>.</returns>
+    /// <remarks>
+    /// <para>
+    /// Declarations add up. <b>After the first one, a command that none of them names counts as changing nothing.</b> A missed change
+    /// fails a simulation. A real node logs it and corrects the observers: at once with <see cref="CommonNodeOptions.CheckDeterminism"/>,
+    /// as in Development, and otherwise in a slow sweep. Snapshots, migrations and restores need no declaration.
+    /// </para>
+    /// <para>
+    /// Keys are compared with <c>Equals</c>, so an observer whose key is an array or a list is rejected. The function
+    /// <paramref name="keys"/> runs at a node, outside the state machine, and only while the query is observed there.
+    /// If it throws, that is reported, and the query runs for all observers.
+    /// </para>
+    /// </remarks>
+    public RaftQuery<TState, TArgument, TResult> ChangedBy<TCommand>(Func<TCommand, IEnumerable<TArgument>> keys)
+    {
+        ArgumentNullException.ThrowIfNull(keys);
+        return Add(ChangeRule.ForCommands((TCommand command, object? _) => keys(command)));
+    }
+
+    /// <summary>Declares that a type of command may change the result for every argument.</summary>
+    /// <inheritdoc cref="ChangedBy{TCommand}(Func{TCommand, IEnumerable{TArgument}})" path="/*[self::typeparam or self::returns]"/>
+    public RaftQuery<TState, TArgument, TResult> ChangedBy<TCommand>() => Add(ChangeRule.ForAllArguments<TCommand>());
+
+    /// <summary>Declares keys that only the result of a command shows, such as a new id.</summary>
+    /// <typeparam name="TCommand">The command type of the state machine, or a subtype.</typeparam>
+    /// <typeparam name="TCommandResult">Its result type, or a subtype.</typeparam>
+    /// <param name="keys">Gets a command and its result, and returns the arguments whose results may have changed.</param>
+    /// <inheritdoc cref="ChangedBy{TCommand}(Func{TCommand, IEnumerable{TArgument}})" path="/*[self::returns or self::remarks]"/>
+    public RaftQuery<TState, TArgument, TResult> ChangedBy<TCommand, TCommandResult>(
+        Func<TCommand, TCommandResult, IEnumerable<TArgument>> keys)
+    {
+        ArgumentNullException.ThrowIfNull(keys);
+        return Add(ChangeRule.ForCommands(keys));
+    }
+
+    /// <summary>Declares keys for a query whose argument has more than the key, such as an account and a page number.</summary>
+    /// <typeparam name="TCommand">The command type of the state machine, or a subtype.</typeparam>
+    /// <typeparam name="TKey">The type of the keys.</typeparam>
+    /// <param name="keys">Returns the keys that a command may change.</param>
+    /// <param name="keyOf">Returns the key of an argument. If it throws, the observers of that argument are rejected.</param>
+    /// <inheritdoc cref="ChangedBy{TCommand}(Func{TCommand, IEnumerable{TArgument}})" path="/*[self::returns or self::remarks]"/>
+    public RaftQuery<TState, TArgument, TResult> ChangedBy<TCommand, TKey>(
+        Func<TCommand, IEnumerable<TKey>> keys, Func<TArgument, TKey> keyOf)
+    {
+        ArgumentNullException.ThrowIfNull(keys);
+        return Add(ChangeRule.ForCommands((TCommand command, object? _) => keys(command)), keyOf);
+    }
+
+    /// <summary>Declares keys that only the result of a command shows, for a query whose argument has more than the key.</summary>
+    /// <param name="keys">Gets a command and its result, and returns the keys that may have changed.</param>
+    /// <param name="keyOf">Returns the key of an argument. If it throws, the observers of that argument are rejected.</param>
+    /// <inheritdoc cref="ChangedBy{TCommand}(Func{TCommand, IEnumerable{TArgument}})" path="/*[self::returns or self::remarks]"/>
+    public RaftQuery<TState, TArgument, TResult> ChangedBy<TCommand, TCommandResult, TKey>(
+        Func<TCommand, TCommandResult, IEnumerable<TKey>> keys, Func<TArgument, TKey> keyOf)
+    {
+        ArgumentNullException.ThrowIfNull(keys);
+        return Add(ChangeRule.ForCommands(keys), keyOf);
+    }
+
+    /// <summary>Declares keys that only the states show, as when a release gives a lock to the next waiter.</summary>
+    /// <param name="keys">
+    /// Gets an earlier and a later state, and returns the arguments whose results may differ. Any number of commands may lie between them.
+    /// </param>
+    /// <inheritdoc cref="ChangedBy{TCommand}(Func{TCommand, IEnumerable{TArgument}})" path="/*[self::returns or self::remarks]"/>
+    public RaftQuery<TState, TArgument, TResult> ChangedBy(Func<TState, TState, IEnumerable<TArgument>> keys)
+    {
+        ArgumentNullException.ThrowIfNull(keys);
+        return Add(ChangeRule.ForStates(keys));
+    }
+
+    /// <summary>Declares keys that only the states show, for a query whose argument has more than the key.</summary>
+    /// <param name="keys">Gets an earlier and a later state, and returns the keys that may differ.</param>
+    /// <param name="keyOf">Returns the key of an argument. If it throws, the observers of that argument are rejected.</param>
+    /// <inheritdoc cref="ChangedBy{TCommand}(Func{TCommand, IEnumerable{TArgument}})" path="/*[self::returns or self::remarks]"/>
+    [OverloadResolutionPriority(1)]     // two states must not be taken for a command and its result
+    public RaftQuery<TState, TArgument, TResult> ChangedBy<TKey>(Func<TState, TState, IEnumerable<TKey>> keys, Func<TArgument, TKey> keyOf)
+    {
+        ArgumentNullException.ThrowIfNull(keys);
+        return Add(ChangeRule.ForStates(keys), keyOf);
+    }
+
     internal override void RequireContracts()
     {
         RequireContract(ArgumentSerializer);
         RequireContract(ResultSerializer);
     }
 
-    /// <summary>Finds the only object on which a result depends. A new revision then wakes no observer whose object is the same.</summary>
-    /// <remarks>It must be quick, must not throw, and must never return to an earlier object.</remarks>
-    internal Func<TState, TArgument, object?>? GetSource { get; init; }
-
-    internal override Func<object?, object?>? BindSource(ReadOnlyMemory<byte> argument)
+    internal override LiveResult BindResult(Fingerprint argument)
     {
-        if (GetSource is null) return null;
-        try
+        var value = ArgumentSerializer.Deserialize(argument.Bytes);
+        var copy = Rules is [] ? value : ArgumentSerializer.Deserialize(argument.Bytes);
+        var keys = new List<ChangeKey>(Rules.Length);
+        foreach (var rule in Rules)
         {
-            var value = ArgumentSerializer.Deserialize(argument);
-            return state => GetSource((TState)state!, value);
+            var key = ChangeKey.CreateChecked(rule.GetKey(value), rule.GetKey(copy));
+            if (!keys.Contains(key)) keys.Add(key);
         }
-        catch (Exception)
-        {
-            return null;        // the query itself rejects the argument
-        }
+
+        return new LiveResult<TState, TArgument, TResult>(this, value) { Argument = argument, Keys = [.. keys] };
     }
 
     internal override Action<object?, IBufferWriter<byte>> BindWriter(ReadOnlyMemory<byte> argument)
     {
         var value = ArgumentSerializer.Deserialize(argument);
-        return (state, writer) => ResultSerializer.Serialize(read((TState)state!, value), writer);
+        return (state, writer) => ResultSerializer.Serialize(Read((TState)state!, value), writer);
+    }
+
+    private RaftQuery<TState, TArgument, TResult> Add<TKey>(ChangeRule rule, Func<TArgument, TKey> keyOf)
+    {
+        ArgumentNullException.ThrowIfNull(keyOf);
+        return Add(rule with { GetKey = argument => keyOf((TArgument)argument!) });
+    }
+
+    private RaftQuery<TState, TArgument, TResult> Add(ChangeRule rule)
+    {
+        var copy = (RaftQuery<TState, TArgument, TResult>)MemberwiseClone();
+        copy.Rules = Rules.Add(rule);
+        return copy;
     }
 }
 
@@ -114,6 +213,14 @@ public sealed class RaftQuery<TState, TResult> : RaftQuery<TState, Unit, TResult
         ArgumentNullException.ThrowIfNull(read);
         ArgumentSerializer = new NoArgument();
     }
+
+    /// <summary>Defines the query without a name, which reads the whole state.</summary>
+    internal RaftQuery(Func<TState, TResult> read) : base((state, _) => read(state)) => ArgumentSerializer = new NoArgument();
+
+    /// <summary>Declares that a type of command may change the result. Commands that are not declared then do not run the query.</summary>
+    /// <typeparam name="TCommand">A type of commands. Derived types count too.</typeparam>
+    /// <returns>A copy of this query with one more declaration. Pass that copy to <c>ServeClients</c>.</returns>
+    public new RaftQuery<TState, TResult> ChangedBy<TCommand>() => (RaftQuery<TState, TResult>)base.ChangedBy<TCommand>();
 
     private sealed class NoArgument : ISerializer<Unit>
     {

@@ -67,6 +67,7 @@ public sealed class RaftClient<TState, TCommand, TResult> : IRaftClient<TState, 
     private readonly CommandProposer<TCommand, TResult> client;
     private readonly RemoteFeed<TState, TCommand, TResult> feed;
     private readonly CommandStreams<TCommand, TResult> streams;
+    private readonly ConcurrentDictionary<string, RemoteObservations> observations = [];
     private readonly ConcurrentDictionary<(PartSupport Version, Type Types), object> parts = [];        // each has a session
 
     internal RaftClient(RequestSender sender, IStateMachine<TState, TCommand, TResult> stateMachine)
@@ -246,7 +247,8 @@ public sealed class RaftClient<TState, TCommand, TResult> : IRaftClient<TState, 
         sender.ReadAsync(new() { Read = query }, reply => serializer.ReadAnswer(reply.Value.Value_.Memory), cancellationToken);
 
     private IObservable<(LogIndex, T)> Observe<T>(Wire.Query query, ISerializer<T> serializer) =>
-        sender.Observe(new() { Observe = query, Part = sender.Part }, reply => Decode(reply.Value, serializer))
+        observations.GetOrAdd(query.Name, _ => new(sender))
+            .Observe(new() { Observe = query, Part = sender.Part }, reply => Decode(reply.Value, serializer))
             .Guard(failure => sender.ReportObserverFailure(
                 $"{nameof(RaftClient)}.{(query.Name.Length == 0 ? nameof(States) : nameof(Observe))}", failure));
 }

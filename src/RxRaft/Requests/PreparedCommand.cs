@@ -121,6 +121,13 @@ internal sealed class SerializationBuffer : IBufferWriter<byte>
         return rented;
     }
 
+    /// <exception cref="InvalidOperationException">A value of this length does not fit into a frame.</exception>
+    public static void RequireFit(long length, int maxFrameBytes)
+    {
+        if (length > maxFrameBytes - EnvelopeBytes)
+            throw new InvalidOperationException($"it does not fit into MaxFrameBytes, {maxFrameBytes}: ask for less, or raise that limit");
+    }
+
     public void Return()
     {
         buffer.ResetWrittenCount();
@@ -129,7 +136,7 @@ internal sealed class SerializationBuffer : IBufferWriter<byte>
     }
 
     /// <summary>Returns the written bytes in memory that never changes, and gives up the buffer.</summary>
-    public ReadOnlyMemory<byte> Complete()
+    public byte[] Complete()
     {
         var bytes = buffer.WrittenSpan.ToArray();
         Return();
@@ -139,8 +146,7 @@ internal sealed class SerializationBuffer : IBufferWriter<byte>
     /// <exception cref="InvalidOperationException">The value does not fit.</exception>
     public void Advance(int count)
     {
-        if ((long)buffer.WrittenCount + count > maxFrameBytes - EnvelopeBytes)
-            throw new InvalidOperationException($"it does not fit into MaxFrameBytes, {maxFrameBytes}: ask for less, or raise that limit");
+        RequireFit((long)buffer.WrittenCount + count, maxFrameBytes);
         buffer.Advance(count);
     }
 

@@ -18,6 +18,9 @@ internal sealed record HostHooks(INodeTelemetry Telemetry, Func<Task> Stop)
     /// <summary>Logs that a check cannot run in this program. If it is null, that goes to standard error.</summary>
     public Action<string>? LogMissingCheck { get; init; }
 
+    /// <summary>Logs a wrong <c>ChangedBy</c>, with its exception if it has thrown. If it is null, that goes to standard error.</summary>
+    public Action<string, Exception?>? LogWrongKeys { get; init; }
+
     public WorkTracker Work { get; init; } = WorkTracker.None;
 
     /// <summary>The outboxes for which the application has handlers.</summary>

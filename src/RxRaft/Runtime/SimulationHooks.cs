@@ -13,6 +13,9 @@ internal sealed record SimulationHooks
     /// <summary>Wraps the state machine, if a simulation checks it.</summary>
     public IStateMachineDecorator? Decorator { get; init; }
 
+    /// <summary>Fails a simulation for a wrong <c>ChangedBy</c>. If it is set, the keys are checked after each command.</summary>
+    public Action<string, Exception?>? ReportWrongKeys { get; init; }
+
     /// <summary>The highest library level of the node. A higher one imitates a later version of RxRaft.</summary>
     public int MaxLibraryLevel { get; init; } = ClusterMetadata.MaxLibraryLevel;
 

@@ -43,7 +43,7 @@ internal sealed class ClientConnection : IDisposable
         commandReplies = CreateLane(handler.QueueContinuation);
         readReplies = CreateLane(RunOnWorker);
         renewalReplies = CreateLane(RunOnWorker);
-        subscriptions = new(Loop, CreateLane(RunOnWorker), CreateLane(RunOnWorker), new(options.Network.Workers));
+        subscriptions = new(Loop, () => CreateLane(RunOnWorker), new(options.Network.Workers));
     }
 
     private IEventLoop Loop => connection.Loop;
@@ -126,8 +126,7 @@ internal sealed class ClientConnection : IDisposable
             CloseOnFailure(scope.Handler.EnqueueAsync(command, scope, In(commandReplies), ended.Token));
         else if (request.Read is { } query) AddRead(scope, In(readReplies), query);
         else if (request.HasRenew) RenewOnWorker(scope, request, cost);
-        else if (request is not { Observe: null, Subscribe: null })
-            CloseOnFailure(subscriptions.AddAsync(scope, request, In(replies), ended.Token));
+        else if (request is not { Observe: null, Subscribe: null }) subscriptions.Add(scope, request, In(replies));
         else CloseOnFailure(AnswerAsync(scope, request, In(request.ReadStale is null ? replies : readReplies)));
 
         ReplyTarget In(MessageLane<QueuedReply> lane) => new(lane, request.Id, cost);

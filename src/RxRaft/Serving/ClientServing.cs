@@ -10,7 +10,7 @@ public static class ClientServing
     /// <param name="transport">Its transport. Its certificates and its rule for plain text apply to clients, too.</param>
     /// <param name="queries">Queries and filters; the same at every node. Clients can always read the whole state and feed.</param>
     /// <exception cref="ArgumentException">
-    /// Two queries have one name, a query is for another type of state, or the transport is that of another node.
+    /// Two queries have one name, a query is for another type of state or command, or the transport is that of another node.
     /// </exception>
     /// <remarks>From now on, the node rejects other queries and filters also in its own process.</remarks>
     public static void ServeClients<TState, TCommand, TResult>(

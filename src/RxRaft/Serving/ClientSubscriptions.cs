@@ -1,58 +1,60 @@
 using System.Collections.Generic;
 using System.Linq;
 using System.Reactive.Concurrency;
-using System.Reactive.Disposables;
-using System.Threading;
-using System.Threading.Tasks;
 using RxRaft.Wire;
+using Rejected = RxRaft.Protocol.RequestOutcome.Rejected;
 
 namespace RxRaft;
 
 /// <summary>The observations and the feeds of one remote client, at a node. Use it on the loop of the connection.</summary>
 /// <param name="loop">That loop.</param>
-/// <param name="values">The lane of the observations.</param>
-/// <param name="feeds">The lane of the feeds.</param>
+/// <param name="createLane">Adds a lane to the connection.</param>
 /// <param name="states">Serializes the resets of the feeds.</param>
-internal sealed class ClientSubscriptions(
-    IEventLoop loop, MessageLane<QueuedReply> values, MessageLane<QueuedReply> feeds, StateEncoder states) : IDisposable
+internal sealed class ClientSubscriptions(IEventLoop loop, Func<MessageLane<QueuedReply>> createLane, StateEncoder states) : IDisposable
 {
-    private const int MaxCount = 4_096, MaxMebibytes = 16;
+    private const int MaxFeeds = 4_096, MaxMebibytes = 16;
 
     private readonly Dictionary<ulong, Entry> entries = [];
-    private long totalBytes;
+    private readonly Dictionary<IRequestHandler, PartShare> shares = [];
+    private readonly MessageLane<QueuedReply> feeds = createLane();
+    private readonly UnsentValues unsentValues = new();
+    private int feedCount;
 
     private SendBuffer FeedBuffer => field ??= new();
+
+    private Action<ulong> RemoveLater => field ??= id => loop.Schedule(() => Remove(id));
 
     /// <summary>Begins an observation or a feed.</summary>
     /// <param name="request">One of the two.</param>
     /// <param name="target">Gets a rejection, or else nothing, which returns the credits of the request.</param>
-    /// <param name="ended">Cancelled when the connection ends.</param>
-    public Task AddAsync(RequestScope scope, Request request, ReplyTarget target, CancellationToken ended)
+    public void Add(RequestScope scope, Request request, ReplyTarget target)
     {
-        var entry = new Entry(request.CalculateSize(), new());
-        if (entries.Count >= MaxCount || totalBytes + entry.Bytes > MaxMebibytes << 20 || !entries.TryAdd(request.Id, entry))
+        var share = shares.GetValueOrDefault(scope.Handler) ?? (shares[scope.Handler] = new());
+        var bytes = request.CalculateSize();
+        var started = FindRefusal(request, share.Bytes + bytes) is { } refusal ? refusal : Start(scope, request, share);
+        if (started.Case is not IDisposable sender)
         {
-            target.Send(() => Rejections.CreateReply(
-                request.Subscribe is null ? RejectionCause.InvalidRequest : RejectionCause.TooManySubscribers,
-                $"a client may have {MaxCount} observations and subscriptions, each with its own id, "
-                + $"and with {MaxMebibytes} MiB of arguments in total"));
-            return Task.CompletedTask;
+            target.Reject((Rejected)started);
+            return;
         }
 
-        totalBytes += entry.Bytes;
-        if (request.Subscribe is null) return ObserveAsync(scope, request, entry, target, ended);
+        entries.Add(request.Id, new(sender, share, bytes));
+        share.Bytes += bytes;
+        target.Send(static () => null);
+        if (sender is not IFeedSender feed) return;
 
-        Subscribe(scope, request.Subscribe, entry, target);
-        return Task.CompletedTask;
+        feedCount++;
+        feed.Grant(request.Subscribe.Credit);
     }
 
-    public void Grant(ulong id, uint messages) => (entries.GetValueOrDefault(id)?.Sender.Disposable as IFeedSender)?.Grant(messages);
+    public void Grant(ulong id, uint messages) => (entries.GetValueOrDefault(id).Sender as IFeedSender)?.Grant(messages);
 
     public void Remove(ulong id)
     {
         if (!entries.Remove(id, out var entry)) return;
 
-        totalBytes -= entry.Bytes;
+        entry.Share.Bytes -= entry.Bytes;
+        if (entry.Sender is IFeedSender) feedCount--;
         entry.Sender.Dispose();
     }
 
@@ -61,29 +63,39 @@ internal sealed class ClientSubscriptions(
         foreach (var id in entries.Keys.ToList()) Remove(id);
     }
 
-    private async Task ObserveAsync(RequestScope scope, Request request, Entry entry, ReplyTarget target, CancellationToken ended)
+    private Rejected? FindRefusal(Request request, long totalBytes)
     {
-        var readLatest = await scope.Handler.ExecuteAsync(request, scope, ended).ContinueInline();
-        target.Send(static () => null);
-        var sender = new ValueSender(scope.Handler, request.Observe, new(values, target.Id, Cost: 0), loop);
-        entry.Sender.Disposable = sender.Start(readLatest, onEnded: () => loop.Schedule(() => Remove(target.Id)));
+        if (entries.ContainsKey(request.Id)) return new(RejectionCause.InvalidRequest, "each observation and feed needs its own id");
+        if (request.Subscribe is not null && feedCount >= MaxFeeds) return Refuse($"{MaxFeeds} subscriptions to feeds");
+
+        return totalBytes > MaxMebibytes << 20 ? Refuse($"{MaxMebibytes} MiB of arguments in its observations and feeds") : null;
+
+        static Rejected Refuse(string limit) =>
+            new(RejectionCause.TooManySubscribers, $"a client may have {limit}: dispose of unused ones, or use several clients");
     }
 
-    private void Subscribe(RequestScope scope, Subscription request, Entry entry, ReplyTarget target)
+    private Either<Rejected, IDisposable> Start(RequestScope scope, Request request, PartShare share)
     {
-        var output = new FeedOutput(new ReplyTarget(feeds, target.Id, Cost: 0).Send, states, FeedBuffer, loop);
-        var started = scope.Handler.Subscribe(request, scope.Client, output);
-        if (started.Case is not IFeedSender sender)
+        if (request.Observe is { } query)
         {
-            Remove(target.Id);
-            target.Reject((RequestOutcome.Rejected)started);
-            return;
+            var values = share.Lanes.GetValueOrDefault(query.Name) ?? createLane();
+            var observation = scope.Handler.Observe(query, scope.Client, new(new(values, request.Id, Cost: 0), unsentValues, RemoveLater));
+            if (observation.IsRight) share.Lanes.TryAdd(query.Name, values);
+            return observation;
         }
 
-        entry.Sender.Disposable = sender;
-        target.Send(static () => null);
-        Grant(target.Id, request.Credit);
+        var output = new FeedOutput(new ReplyTarget(feeds, request.Id, Cost: 0).Send, states, FeedBuffer, loop);
+        return scope.Handler.Subscribe(request.Subscribe, scope.Client, output).Map(IDisposable (sender) => sender);
     }
 
-    private sealed record Entry(int Bytes, SingleAssignmentDisposable Sender);
+    private readonly record struct Entry(IDisposable Sender, PartShare Share, int Bytes);
+
+    /// <summary>What each state machine has for itself, so that the observers of the application hold up no lock and no worker.</summary>
+    private sealed class PartShare
+    {
+        /// <summary>By the names of the queries, so that many values of one do not delay those of another.</summary>
+        public Dictionary<string, MessageLane<QueuedReply>> Lanes { get; } = [];
+
+        public long Bytes { get; set; }
+    }
 }

@@ -13,9 +13,6 @@ internal interface IRequestHandler
     /// <summary>Emits after each change of the leader, the term, the members or the readiness. Completes when the node ends.</summary>
     IObservable<Unit> StatusChanges { get; }
 
-    /// <summary>Completes when the result of a query may have changed. Call it before reading the state, to miss nothing.</summary>
-    IObservable<Unit> ObserveNextChange(Query query);
-
     /// <summary>Returns the handler of a part or of <see cref="PartLevel.Main"/>, at the same node.</summary>
     Either<RequestOutcome.Rejected, IRequestHandler> GetHandler(string part);
 
@@ -24,7 +21,7 @@ internal interface IRequestHandler
     /// <inheritdoc cref="ClientAdmission.FindRejection"/>
     RequestOutcome.Rejected? FindRejection(ClientVersion client);
 
-    /// <summary>Makes one attempt of a request, except a command or a read. A query uses the latest state for each reply.</summary>
+    /// <summary>Makes one attempt of a request, except a command, a linearizable read, an observation or a subscription.</summary>
     Task<Func<Reply>> ExecuteAsync(Request request, RequestScope scope, CancellationToken cancellationToken);
 
     /// <summary>Queues one attempt of a command. Call <see cref="ProcessCommands"/> after the last one that has arrived.</summary>
@@ -39,6 +36,9 @@ internal interface IRequestHandler
 
     /// <summary>Makes one attempt for several reads that have already arrived, and returns the function that answers each.</summary>
     Task<Func<Query, Reply>> ReadAsync(int count, ClientVersion client, CancellationToken cancellationToken);
+
+    /// <summary>Begins an observation of a query.</summary>
+    Either<RequestOutcome.Rejected, IDisposable> Observe(Query query, ClientVersion client, ValueOutput output);
 
     /// <summary>Begins a subscription to the feed.</summary>
     Either<RequestOutcome.Rejected, IFeedSender> Subscribe(Subscription request, ClientVersion client, FeedOutput output);

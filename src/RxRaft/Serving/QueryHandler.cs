@@ -1,10 +1,7 @@
 using System.Buffers;
-using System.Collections.Generic;
-using System.Linq;
-using System.Reactive.Linq;
+using System.Reactive;
 using System.Threading;
 using System.Threading.Tasks;
-using Google.Protobuf;
 using RxRaft.Wire;
 using Rejected = RxRaft.Protocol.RequestOutcome.Rejected;
 
@@ -14,23 +11,13 @@ namespace RxRaft;
 internal sealed class QueryHandler<TState, TCommand, TResult>(
     RaftNode<TState, TCommand, TResult> node, ServedMachine<TState, TCommand, TResult> machine)
 {
-    private readonly ChangeSignal nextEntry = new(node.Feed.Signal, () => node.Feed.Signal.Version);
-
-    private readonly Dictionary<string, ChangeSignal> nextRevisions = node.Queries.Offered
-        .Where(query => query.GetRevision is not null)
-        .ToDictionary(query => query.Name, query => new ChangeSignal(node.Feed.Signal, () => query.GetRevision!(node.LatestState.State)));
+    private readonly RaftQuery<TState, TState> wholeState = new(state => state) { ResultSerializer = node.StateMachine.StateSerializer };
 
     private readonly FeedSource<TState, TCommand, TResult> feed = new(
         node.Feed, node.StateMachine.StateSerializer,
         new(node.StateMachine.ResultSerializer, machine.MaxFrameBytes, node.State.Options.Limits.FeedLimit), machine.MaxFrameBytes);
 
-    public IObservable<Unit> ObserveNextChange(Query query)
-    {
-        var signal = nextRevisions.GetValueOrDefault(query.Name, nextEntry);
-        return node.Queries.Find(query.Name)?.BindSource(query.Argument.Memory) is { } getSource
-            ? signal.ObserveNext(() => getSource(node.LatestState.State))
-            : signal.ObserveNext();
-    }
+    private SharedRead FirstRead => field ??= new(ConfirmObserversAsync, node.Feed.Observers);
 
     /// <inheritdoc cref="IRequestHandler.ReadAsync"/>
     public async Task<Func<Query, Reply>> ReadAsync(int count, ClientVersion client, CancellationToken cancellationToken)
@@ -43,13 +30,18 @@ internal sealed class QueryHandler<TState, TCommand, TResult>(
     public Func<Reply> ReadStale(Query query, ClientVersion client) =>
         Bind(query, client).Match(readLatest => readLatest, rejected => rejected.ToReply);
 
-    public async Task<Func<Reply>> ObserveAsync(Query query, ClientVersion client, CancellationToken cancellationToken)
+    /// <inheritdoc cref="IRequestHandler.Observe"/>
+    public Either<Rejected, IDisposable> Observe(Query query, ClientVersion client, ValueOutput output)
     {
-        var bound = Bind(query, client);
-        if (bound.Case is not Func<Reply> readLatest) return ((Rejected)bound).ToReply;
+        if (machine.FindTooOld(client) is { } tooOld) return tooOld;
 
-        var outcome = await ConfirmReads(count: 1, cancellationToken).ContinueInline();
-        return outcome is RequestOutcome<bool>.Applied ? readLatest : () => machine.CreateFailure(outcome);
+        var isWholeState = query.Name is "";
+        var argument = isWholeState ? default : query.Argument.Memory;
+        return (isWholeState ? wholeState : node.Queries.Find(new(query.Name, argument))).Bind(offered =>
+        {
+            var sender = new ValueSender<TState, TCommand, TResult>(machine, offered.Name, client, output);
+            return node.LiveQueries.Subscribe(offered, new(argument, sender) { MaxFrameBytes = machine.MaxFrameBytes }, FirstRead);
+        });
     }
 
     /// <inheritdoc cref="IRequestHandler.Subscribe"/>
@@ -81,35 +73,38 @@ internal sealed class QueryHandler<TState, TCommand, TResult>(
         return read;
     }
 
+    private async Task<Notification<Unit>> ConfirmObserversAsync(int count)
+    {
+        var outcome = await ConfirmReads(count, CancellationToken.None).ContinueInline();
+        return outcome.HasResult
+            ? Notification.CreateOnNext(Unit.Default)
+            : Notification.CreateOnError<Unit>(new UnconfirmedReadException(outcome));
+    }
+
     /// <summary>Returns a function that answers the query from the latest state. An empty name means the whole state.</summary>
     private Either<Rejected, Func<Reply>> Bind(Query query, ClientVersion client)
     {
         if (machine.FindTooOld(client) is { } tooOld) return tooOld;
 
         var name = query.Name;
-        return name.Length == 0 ? CreateReader(WriteState) : node.Queries.BindQuery(new(name, query.Argument.Memory)).Map(CreateReader);
+        return name is ""
+            ? CreateReader(wholeState.BindWriter(default))
+            : node.Queries.BindQuery(new(name, query.Argument.Memory)).Map(CreateReader);
 
         Func<Reply> CreateReader(Action<object?, IBufferWriter<byte>> write) => () => ReadLatest(name, write, client);
     }
-
-    private void WriteState(object? state, IBufferWriter<byte> to) => node.StateMachine.StateSerializer.Serialize((TState)state!, to);
 
     private Reply ReadLatest(string name, Action<object?, IBufferWriter<byte>> write, ClientVersion client)
     {
         var (index, state) = node.LatestState;
         if (index == LogIndex.Zero) return new() { Retry = $"{node.Id} has applied nothing since its start" };
-
-        // Only now, because the level may rise while a query is observed.
         if (machine.FindRejection(client) is { } rejected) return rejected.ToReply();
-        try
+
+        return machine.AnswerQuery(name, index, () =>
         {
             var buffer = SerializationBuffer.Rent(machine.MaxFrameBytes);
             write(state, buffer);
-            return machine.CreateValue(index, UnsafeByteOperations.UnsafeWrap(buffer.Complete()));
-        }
-        catch (Exception failure)
-        {
-            return node.Queries.DescribeFailure(name, failure).ToReply();
-        }
+            return buffer.Complete();
+        });
     }
 }

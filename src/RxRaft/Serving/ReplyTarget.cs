@@ -1,5 +1,3 @@
-using System.Reactive.Disposables;
-using System.Reactive.Linq;
 using RxRaft.Wire;
 
 namespace RxRaft;
@@ -15,29 +13,6 @@ internal readonly record struct ReplyTarget(MessageLane<QueuedReply> Lane, ulong
     public void Send(Func<Reply?> createReply) => Lane.Add(new(Id, Cost, createReply));
 
     public void Reject(RequestOutcome.Rejected rejected) => Send(rejected.ToReply);
-
-    /// <summary>Emits one slot when the connection can send, and completes. Fill it within <c>OnNext</c>, or nothing is sent.</summary>
-    public IObservable<ReplySlot> ObserveNextSlot() => Observable.Create<ReplySlot>(OfferSlot);
-
-    private IDisposable OfferSlot(IObserver<ReplySlot> observer)
-    {
-        Send(() =>
-        {
-            var slot = new ReplySlot();
-            observer.OnNext(slot);
-            observer.OnCompleted();
-            return slot.Reply;
-        });
-        return Disposable.Empty;
-    }
-}
-
-/// <summary>The room for one reply in the batch that a lane is writing.</summary>
-internal sealed class ReplySlot
-{
-    public Reply? Reply { get; private set; }
-
-    public void Fill(Reply reply) => Reply = reply;
 }
 
 /// <summary>A reply that waits for its connection. See <see cref="ReplyTarget"/>.</summary>

@@ -60,8 +60,6 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         return new() { Status = status, ElapsedTime = node.ElapsedTime.Ticks };
     }
 
-    public IObservable<Unit> ObserveNextChange(Query query) => queries.ObserveNextChange(query);
-
     public Rejected? FindRejection(ClientVersion client) => machine.FindRejection(client);
 
     public Task<Func<Reply>> ExecuteAsync(Request request, RequestScope scope, CancellationToken cancellationToken) =>
@@ -71,7 +69,6 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
             _ when machine.FindTooOld(scope.Client) is { } tooOld => Task.FromResult(tooOld.ToReply),
             Request.KindOneofCase.OpenSession => commands.OpenSessionAsync(request.OpenSession.IsOrdered, cancellationToken),
             Request.KindOneofCase.ClaimStream => commands.ClaimStreamAsync(request.ClaimStream, cancellationToken),
-            Request.KindOneofCase.Observe => queries.ObserveAsync(request.Observe, scope.Client, cancellationToken),
             Request.KindOneofCase.ReadStale => Task.FromResult(queries.ReadStale(request.ReadStale, scope.Client)),
             Request.KindOneofCase.Renew => RenewAsync(request.Renew, scope.Access, cancellationToken),
             _ => Task.FromResult(() => Rejections.CreateReply(
@@ -83,6 +80,9 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
 
     public Task<Func<Query, Reply>> ReadAsync(int count, ClientVersion client, CancellationToken cancellationToken) =>
         queries.ReadAsync(count, client, cancellationToken);
+
+    public Either<Rejected, IDisposable> Observe(Query query, ClientVersion client, ValueOutput output) =>
+        queries.Observe(query, client, output);
 
     public Either<Rejected, IFeedSender> Subscribe(Subscription request, ClientVersion client, FeedOutput output) =>
         queries.Subscribe(request, client, output);

@@ -20,6 +20,8 @@
   href: outbox.md
 - name: Observables
   href: observables.md
+- name: Many observers
+  href: many-observers.md
 - name: Feed
   href: feed.md
 - name: Remote clients

@@ -68,7 +68,7 @@ public sealed class ClientConnectionTests : IDisposable
         }
 
         node.MayAnswer.SetResult();
-        RunUntil(() => node.Values.Count == 5 * MaxPendingRequests);
+        RunUntil(() => node.ValueCount == 5 * MaxPendingRequests);
     }
 
     [Theory]
@@ -204,20 +204,7 @@ public sealed class ClientConnectionTests : IDisposable
         Run(351);
 
         Assert.IsType<TimeoutException>(endAtNode);
-        Assert.Single(node.Values);
-    }
-
-    [Fact]
-    public void Observations_do_not_keep_their_last_values_in_memory()
-    {
-        node.MayAnswer.SetResult();
-        Connect();
-        Send(20, new() { Observe = new() });
-        RunUntil(() => replies.Count == 20);
-
-        GC.Collect();
-
-        Assert.InRange(node.Values.Count(value => value.IsAlive), 0, 2);
+        Assert.Equal(1, node.ValueCount);
     }
 
     [Fact]
@@ -228,7 +215,7 @@ public sealed class ClientConnectionTests : IDisposable
         Connect();
 
         Send(6, observe);
-        RunUntil(() => replies.Count == 6);
+        RunUntil(() => replies.Any(reply => reply.Id == 6));
 
         Assert.Contains("16 MiB", Assert.Single(replies, reply => reply.Rejected is not null).Rejected.Reason, StringComparison.Ordinal);
     }
@@ -259,7 +246,7 @@ public sealed class ClientConnectionTests : IDisposable
         node.MayAnswer.SetResult();
         Serve(TimeSpan.FromHours(1));
         Send(Reads, new() { Read = new() });
-        RunUntil(() => !node.Values.IsEmpty);
+        RunUntil(() => node.ValueCount > 0);
 
         int? readsBefore = null;
         client.Send(new() { Command = new() }, _ => readsBefore = replies.Count);
@@ -349,7 +336,7 @@ public sealed class ClientConnectionTests : IDisposable
     {
         public TaskCompletionSource MayAnswer { get; private set; } = new();
 
-        public ConcurrentQueue<WeakReference> Values { get; } = new();
+        public int ValueCount { get; private set; }
 
         /// <summary>For each linearizable read, the number of requests that share it.</summary>
         public ConcurrentQueue<int> ReadCounts { get; } = new();
@@ -364,7 +351,9 @@ public sealed class ClientConnectionTests : IDisposable
 
         public IObservable<Unit> StatusChanges => Observable.Never<Unit>();
 
-        public IObservable<Unit> ObserveNextChange(Wire.Query query) => Observable.Never<Unit>();
+        public LanguageExt.Either<RequestOutcome.Rejected, IDisposable> Observe(
+            Wire.Query query, ClientVersion client, ValueOutput output) =>
+            LanguageExt.Prelude.Right(System.Reactive.Disposables.Disposable.Empty);
 
         /// <summary>Later requests wait again.</summary>
         public void AnswerPendingRequests()
@@ -410,7 +399,7 @@ public sealed class ClientConnectionTests : IDisposable
             return () =>
             {
                 var value = new byte[ValueBytes];
-                Values.Enqueue(new(value));
+                ValueCount++;
                 return new() { Value = new() { Value_ = UnsafeByteOperations.UnsafeWrap(value) } };
             };
         }

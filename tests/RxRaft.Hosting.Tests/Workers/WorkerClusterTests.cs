@@ -26,47 +26,21 @@ public sealed class WorkerClusterTests
         Assert.Equal((before, 4), (Read(test).Index, running.Count));
     }
 
-    [Fact]
-    public void Renewals_in_the_log_do_not_run_the_queries_of_observers()
-    {
-        var reads = 0;
-        var query = new RaftQuery<WorkerTable, int>("reads", _ => ++reads) { GetRevision = WorkersPart.Members.GetRevision };
-        var part = new RaftPart<WorkerTable, WorkerCommand, WorkerResult>("workers", new WorkerStateMachine(), query);
-        using var test = new PartCluster(services => services.AddRaft(_ => { }).AddLeasePart(part));
-        var client = test.Cluster.AddClient("a", WorkerTests.AddClient);
-        test.Use(client, (IRaftClient<WorkerTable, WorkerCommand, WorkerResult> own) => own.Observe(query).Subscribe());
-        test.Use(client, (RaftWorkers workers) => workers.Join("g"));
-        test.Advance(0.8);
-        var (readsBefore, indexBefore) = (reads, Read(test).Index);
-
-        test.Advance(4);
-
-        Assert.True(readsBefore > 0 && Read(test).Index > indexBefore);
-        Assert.Equal(readsBefore, reads);
-    }
-
     /// <remarks>etcd #9395.</remarks>
     [Fact]
-    public void Join_does_not_run_the_query_of_a_member_that_it_leaves_as_it_is()
+    public void Join_and_renewals_do_not_wake_a_member_that_they_leave_as_it_is()
     {
-        var reads = 0;
-        var query = new RaftQuery<WorkerTable, MemberKey, int>("reads", (_, _) => ++reads)
-        {
-            GetSource = WorkersPart.Assignments.GetSource,
-        };
-        var part = new RaftPart<WorkerTable, WorkerCommand, WorkerResult>("workers", new WorkerStateMachine(), query);
-        using var test = new PartCluster(services => services.AddRaft(_ => { }).AddLeasePart(part));
+        using var test = new PartCluster(WorkerTests.AddNode);
         var client = test.Cluster.AddClient("a", WorkerTests.AddClient);
-        var first = test.Use(client, (RaftWorkers workers) => workers.Join("g"));
-        test.Advance(1);
-        test.Use(client, (IRaftClient<WorkerTable, WorkerCommand, WorkerResult> own) =>
-            own.Observe(query, new("g", first.Self.Id)).Subscribe());
-        test.Advance(1);
-
         test.Use(client, (RaftWorkers workers) => workers.Join("g"));
         test.Advance(1);
+        var before = Read(test).State;
 
-        Assert.Equal(1, reads);
+        var second = test.Use(client, (RaftWorkers workers) => workers.Join("g"));
+        test.Advance(4);
+
+        var keys = WorkersPart.Assignments.Rules.OfType<ChangeRule.OfStates>().Single().GetKeys(before, Read(test).State);
+        Assert.Equal(new MemberKey("g", second.Self.Id), Assert.Single(keys).Value);
     }
 
     [Fact]

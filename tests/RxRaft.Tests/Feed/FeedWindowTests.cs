@@ -67,7 +67,7 @@ public sealed class FeedWindowTests
         var window = new FeedWindow<int, string>(0, new());
         int[] sizes = [10, 10, 1 << 20, 1 << 20, 10];
         for (var index = 1UL; index <= 5; index++)
-            window.Append(new(new(index), new byte[1], ""), sizes[index - 1], GetPosition(index), state: 0, isUpgrade: false);
+            window.Append(new(new(index), new byte[1], ""), sizes[index - 1], GetPosition(index), state: 0, isConfiguration: false);
 
         Assert.Equal(2, window.Read(LogPosition.Zero).Commands.Count);
         Assert.Equal(1, window.Read(GetPosition(2)).Commands.Count);
@@ -102,7 +102,7 @@ public sealed class FeedWindowTests
         var window = new FeedWindow<int, string>(0, new() { MaxFeedBytes = 2_500 });
 
         for (var index = 1UL; index <= 3; index++)
-            window.Append(new(new(index), new byte[1], "large"), resultSize: 1_000, GetPosition(index), state: 0, isUpgrade: false);
+            window.Append(new(new(index), new byte[1], "large"), resultSize: 1_000, GetPosition(index), state: 0, isConfiguration: false);
 
         Assert.Equal(ResetCause.TooOld, window.Read(LogPosition.Zero).Reset?.Cause);
         Assert.Equal(2, window.Read(GetPosition(1)).Commands.Count);
@@ -133,7 +133,7 @@ public sealed class FeedWindowTests
         var bytes = new byte[length];
         bytes.AsSpan().Fill((byte)index);
         var command = new AppliedCommand<ulong>(new(index), bytes, index);
-        window.Append(command, resultSize: 0, GetPosition(index), state: 0, isUpgrade: false);
+        window.Append(command, resultSize: 0, GetPosition(index), state: 0, isConfiguration: false);
         return command;
     }
 

@@ -58,6 +58,17 @@ internal sealed class OrderBook(bool usesWallClock, Release? release, FragileNod
         new("summary", book => new(
             book.Count, book.Reminders.FirstOrDefault()?.Order ?? 0, book.Mails.Items.FirstOrDefault()?.Value ?? 0, book.Mistake));
 
+    /// <summary>The number of lines of a file that were imported.</summary>
+    public static readonly RaftQuery<Book, string, long> Lines =
+        new RaftQuery<Book, string, long>("lines", (book, file) => book.Lines.GetValueOrDefault(file))
+            .ChangedBy((BookCommand.Import import) => [import.File]);
+
+    /// <summary>The commands of the type with a name.</summary>
+    public static readonly FeedFilter<Book, BookCommand, long, string> ByType =
+        new("by-type", (book, _) => book, keys: (command, _) => [command.GetType().Name]);
+
+    public static readonly RaftQuery[] Queries = [Summary, Lines, ByType];
+
     private static readonly TimeSpan ReminderDelay = TimeSpan.FromSeconds(5);
 
     public override Book InitialState => new(0, [], [], [], new("mails"), "");

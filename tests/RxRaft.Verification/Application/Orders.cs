@@ -64,14 +64,14 @@ internal sealed class Orders
         var book = FragileNode.Is(process) ? new(usesWallClock, process.HasNextRelease ? shop.Release : null, fragile)
             : process.HasNextRelease ? next
             : first;
-        var part = new RaftPart<Book, BookCommand, long>("orders", book, OrderBook.Summary);
+        var part = new RaftPart<Book, BookCommand, long>("orders", book, OrderBook.Queries);
         OutboxOptions outbox = shop.HasSmallLimits ? new() { Concurrency = 12, ReceiverConcurrency = 3 } : new();
         services.AddSingleton(mails);
         return (process.IsNode, isPart) switch
         {
             (false, false) => services.AddRaftClient(_ => { }, book),
             (false, true) => services.AddRaftClient(_ => { }).AddPart(part),
-            (true, false) => services.AddRaft(configure, book).ServeClients(OrderBook.Summary)
+            (true, false) => services.AddRaft(configure, book).ServeClients(OrderBook.Queries)
                 .AddOutbox<long, MailServers.Sender>(state => state.Mails, key => new BookCommand.MarkSent(key), outbox),
             (true, true) => services.AddRaft(configure).AddPart(part, orders => orders
                 .AddOutbox<long, MailServers.Sender>(state => state.Mails, key => new BookCommand.MarkSent(key), outbox)),

@@ -60,13 +60,24 @@ internal sealed class Subscriptions(Shop shop, Acknowledgements counts, Func<Swa
             .ForEachAsync(_ => job.ServedAt = shop.Swarm.Now, end);
     }
 
-    private Task ObserveAsync(Job job, CancellationToken end) =>
-        job.Get<IBookClient>().Observe(OrderBook.Summary).ForEachAsync(summary => OnSeen(job, summary.Result.Count), end);
+    /// <remarks>The simulated nodes check the keys of the observed lines. A migration changes one of them without a command.</remarks>
+    private Task ObserveAsync(Job job, CancellationToken end)
+    {
+        var book = job.Get<IBookClient>();
+        return book.Observe(OrderBook.Summary)
+            .CombineLatest(
+                book.Observe(OrderBook.Lines, $"{job.Process}.csv"), book.Observe(OrderBook.Lines, "migrated"), (summary, _, _) => summary)
+            .ForEachAsync(summary => OnSeen(job, summary.Result.Count), end);
+    }
 
     private Task FollowAsync(Job job, CancellationToken end)
     {
         var count = 0L;
-        return shop.Random.NextBool(0.5) ? job.Get<IBookClient>().ObserveChanges().ForEachAsync(OnChange, end) : ReadSlowlyAsync();
+        if (!shop.Random.NextBool(0.5)) return ReadSlowlyAsync();
+
+        var book = job.Get<IBookClient>();
+        var changes = shop.Swarm.Seed % 2 == 0 ? book.ObserveChanges(OrderBook.ByType, nameof(BookCommand.Place)) : book.ObserveChanges();
+        return changes.ForEachAsync(OnChange, end);
 
         // Like a projection that commits now and then, while further items arrive.
         async Task ReadSlowlyAsync()

@@ -174,6 +174,9 @@ internal static partial class LogMessages
     [LoggerMessage(32, LogLevel.Warning, "An observer of {Stream} threw an exception and was unsubscribed")]
     public static partial void ObserverFailed(this ILogger logger, Exception failure, string stream);
 
+    [LoggerMessage(35, LogLevel.Error, "{Problem}")]
+    public static partial void QueryKeysWrong(this ILogger logger, string problem, Exception? failure);
+
     [LoggerMessage(31, LogLevel.Information, "{Node} has handled an operator's request '{Request}', received at {Receiver}: {Result}")]
     public static partial void OperatorRequestEnded(
         this ILogger logger, NodeId node, string request, NodeId receiver, string result);

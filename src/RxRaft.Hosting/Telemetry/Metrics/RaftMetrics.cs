@@ -24,9 +24,11 @@ internal sealed class RaftMetrics
     /// <param name="getState">Returns the current state of the node; null if it does not run.</param>
     /// <param name="transport">The source of the transport metrics, unless it is simulated.</param>
     /// <param name="measureOutboxes">The source of the outbox metrics.</param>
+    /// <param name="getQueries">The source of the metrics of observed queries.</param>
     public RaftMetrics(
         IMeterFactory meterFactory, ResolvedRaftOptions options, Func<NodeState?> getState, ITransport transport,
-        Func<IEnumerable<OutboxMeasurement>>? measureOutboxes = null)
+        Func<IEnumerable<OutboxMeasurement>>? measureOutboxes = null,
+        Func<IEnumerable<(string Part, string Query, QueryCounters Counters)>>? getQueries = null)
     {
         var meter = meterFactory.Create(new MeterOptions(MeterName)
         {
@@ -49,6 +51,7 @@ internal sealed class RaftMetrics
             "rxraft.election.wins", () => Interlocked.Read(ref electionsWon), "{election}", "Elections won by this node");
         NodeGauges.Add(meter, getState);
         OutboxMetrics.Add(meter, () => getState() is null || measureOutboxes is null ? [] : measureOutboxes());
+        QueryMetrics.Add(meter, () => getState() is null || getQueries is null ? [] : getQueries());
         if (transport is TcpTransport tcp) AddConnectionMetrics(meter, tcp, getState);
     }
 

@@ -44,14 +44,14 @@ internal static class JobTable
         if (table.Jobs.GetValueOrDefault(group) is not { } job)
             return (table, new($"There is no job '{ForeignNames.Clean(JobState.GetName(group))}': rxraft parts lists them"));
 
-        var rest = table with { Jobs = table.Jobs.Remove(group), JobsRevision = table.JobsRevision + 1 };
+        var rest = table with { Jobs = table.Jobs.Remove(group) };
         return (job.Attempt is { } attempt ? Cancel(rest, attempt.Owner, context) : rest, WorkerResult.Done);
     }
 
     public static WorkerTable Review(WorkerTable table, DateTimeOffset now)
     {
         var due = table.Jobs.Where(job => job.Value.NextReview <= now).Select(job => KeyValuePair.Create(job.Key, job.Value.Review(now)));
-        return table with { Jobs = table.Jobs.SetItems(due), JobsRevision = table.JobsRevision + 1 };
+        return table with { Jobs = table.Jobs.SetItems(due) };
     }
 
     public static DateTimeOffset FindNextReview(WorkerTable table) =>
@@ -87,7 +87,7 @@ internal static class JobTable
         var (group, id) = owner.Member;
         var (revoked, leases) = table.Find(owner.Member)!.Revoke(_ => true, table.Leases, context);
         var groups = table.Groups.SetItem(group, table.Groups[group].SetMember(id, revoked));
-        return table with { Leases = leases, Groups = groups, Revision = table.Revision + 1 };
+        return table with { Leases = leases, Groups = groups };
     }
 
     private static string DescribeState(JobState job) =>
@@ -104,5 +104,5 @@ internal static class JobTable
             : null;
 
     private static (WorkerTable, WorkerResult) Set(WorkerTable table, string group, JobState job, DateTimeOffset now) =>
-        Read(table with { Jobs = table.Jobs.SetItem(group, job), JobsRevision = table.JobsRevision + 1 }, group, now);
+        Read(table with { Jobs = table.Jobs.SetItem(group, job) }, group, now);
 }

@@ -10,10 +10,18 @@ internal sealed class DeterminismChecks(ClusterProperties properties) : IStateMa
     /// <summary>False for the state machine with which RxRaft tests itself: the time is better spent on more seeds.</summary>
     public static bool IsNeeded(object stateMachine) => stateMachine is not KeyValueStateMachine;
 
+    /// <summary>Adds the checks that the options ask for, and always that of the keys of queries.</summary>
     public SimulatedClusterOptions AddTo(SimulatedClusterOptions options) =>
         options with
         {
-            CustomizeNode = node => options.CustomizeNode(node with { Simulation = node.Simulation with { Decorator = this } }),
+            CustomizeNode = node => options.CustomizeNode(node with
+            {
+                Simulation = node.Simulation with
+                {
+                    Decorator = options.CheckDeterminism ? this : node.Simulation.Decorator,
+                    ReportWrongKeys = (problem, _) => properties.Report(SimulationFailure.QueryKeys, problem),
+                },
+            }),
         };
 
     /// <summary>Forgets all commands, and reports to other properties from now on.</summary>

@@ -14,7 +14,7 @@ public sealed class ServedCreditTests
         var client = new ScriptedClient(new Cluster(world, 1).Start().Leader);
         var request = new Request { Observe = ScriptedClient.CreateQuery(Counter.Divided, 1, (16 << 20) - 33) };
         world.Check(client.Call(request).Value is not null && request.CalculateSize() == 16 << 20, "A request may cost all credits");
-        client.CheckRejected(RejectionCause.InvalidRequest, new Request { Observe = new() });
+        client.CheckRejected(RejectionCause.TooManySubscribers, new Request { Observe = new() });
     });
 
     [Fact]

@@ -1,4 +1,3 @@
-using System.Collections.Generic;
 using System.Linq;
 using RxRaft.Wire;
 
@@ -29,9 +28,11 @@ public sealed class ServedSubscriptionTests
         }
 
         world.Check(runs <= 9 && wrong.Count == 1, "A query runs only after a change");
+        (client.Line.IsReading, world.Sockets.BufferBytes) = (false, 20);
         for (var i = 0; i < 80; i++) cluster.Propose();
+        (client.Line.IsReading, world.Sockets.BufferBytes) = (true, world.Plan.BufferBytes);
         world.Await(() => values[^1].Value.Value_ == Counter.Encode(43), 30, "The last value is not skipped");
-        world.CheckRange(runs, 10, 50, "Values in quick succession are skipped");
+        world.CheckRange(values.Count, 5, 8, "A slow client skips values");
         client.Send(new Request { Id = wrong[0].Id, Observe = new() });
         world.Await(() => wrong is [_, { Value: not null }], 50, "An observation that has ended frees its slot");
         if (world.Pick(false, true)) client.Line.Socket.Dispose();
@@ -180,26 +181,6 @@ public sealed class ServedSubscriptionTests
         {
             var replies = client.Send(new Request { Subscribe = new() { Filter = ScriptedClient.CreateQuery(filter, 1), Credit = 1 } });
             world.Await(() => replies is [.., { Fragment.Message: not null }], 200, "A sent state frees its unused room, too");
-        }
-    });
-
-    [Fact]
-    public void Observation_works_for_a_fifth_of_the_time() => Script.Play(world =>
-    {
-        var (cost, starts) = (world.Pick(20, 40, 200), new List<double>());
-        var query = new RaftQuery<Padded, Padded>("costly", Work) { ResultSerializer = Counter.Plain };
-        var cluster = new Cluster(world, 1) { Queries = [query] }.Start();
-        new ScriptedClient(cluster.Leader).Send(new Request { Observe = new() { Name = query.Name } });
-        world.Run(12 * cost, cost, () => cluster.Propose());
-        var period = cost + Math.Min(500, 4 * cost);
-        world.CheckRange(starts[2] - starts[1], period - 1, period + 1, "An observation works for a fifth of the time");
-        world.Run(1_500);
-
-        Padded Work(Padded state)
-        {
-            starts.Add(world.Now);
-            world.Scheduler.Spend(cost);
-            return state;
         }
     });
 

@@ -1,0 +1,116 @@
+using System.Collections.Generic;
+using System.Linq;
+using System.Text;
+
+namespace RxRaft;
+
+/// <summary>Finds the results of a query that its <c>ChangedBy</c> names, and reports those that it has missed. Not thread-safe.</summary>
+internal sealed class DeclaredKeys<TState, TCommand, TResult>(RaftQuery query, LiveQueryServices<TState, TCommand, TResult> services)
+{
+    private const int MaxNamedCommands = 3, FewCommands = 16;
+
+    private readonly ChangeRule.OfCommands[] commandRules = [.. query.Rules.OfType<ChangeRule.OfCommands>()];
+    private readonly ChangeRule.OfStates[] stateRules = [.. query.Rules.OfType<ChangeRule.OfStates>()];
+    private readonly Dictionary<ChangeKey, LinkedList<LiveResult>> index = [];
+    private readonly ReportLimit reports = new(maxReportsPerPeriod: 3, TimeSpan.FromMinutes(1));
+
+    public void Add(LiveResult result) => result.IndexEntries = System.Array.ConvertAll(
+        result.Keys, key => (index.GetValueOrDefault(key) ?? (index[key] = [])).AddLast(result));
+
+    public void Remove(LiveResult result)
+    {
+        foreach (var (key, entry) in Enumerable.Zip(result.Keys, result.IndexEntries))
+        {
+            if (entry.List!.Count == 1) index.Remove(key);
+            entry.List.Remove(entry);
+        }
+    }
+
+    /// <summary>Whether there are more commands than results. To run the query for all is then cheaper than to read each command.</summary>
+    public bool HasTooManyCommands(AppliedState<TState> before, AppliedState<TState> after, int resultCount) =>
+        commandRules is not [] && after.CommandCount - before.CommandCount > Math.Max(resultCount, FewCommands);
+
+    /// <summary>Returns the results that may differ between two states of one epoch.</summary>
+    /// <returns>Null if all may: the window no longer has the commands, or a declaration has thrown.</returns>
+    public IReadOnlySet<LiveResult>? FindChanged(AppliedState<TState> before, AppliedState<TState> after)
+    {
+        try
+        {
+            var keys = stateRules.SelectMany(rule => rule.GetKeys(before.State, after.State)).ToHashSet();
+            var isComplete = commandRules is [] || TryVisitCommands(before, after, (position, applied) =>
+            {
+                var command = services.Feed.DecodeShared(position, applied.Bytes);
+                foreach (var rule in commandRules) keys.UnionWith(rule.GetKeys(command, applied.Result));
+            });
+            return isComplete ? keys.SelectMany(key => index.GetValueOrDefault(key) ?? Enumerable.Empty<LiveResult>()).ToHashSet() : null;
+        }
+        catch (Exception failure)
+        {
+            Report(() => $"has thrown for {DescribeCommands(before, after)}: {CommandText.ToOneLine(failure.Message)}", failure);
+            return null;
+        }
+    }
+
+    /// <summary>Reports a result that has changed between two states, although no declaration has named it.</summary>
+    public void ReportMissed(LiveResult result, AppliedState<TState> before, AppliedState<TState> after) => Report(() =>
+        $"has missed that {DescribeCommands(before, after)} changes {Describe(result)}. "
+        + "Declare that change with a key that equals that of the argument, and let the query read only the state and its argument");
+
+    /// <summary>Reports a result that has changed at some earlier time.</summary>
+    public void ReportStale(LiveResult result) => Report(() =>
+        $"has missed a change of {Describe(result)}, so its observers got it late. "
+        + "To find the command, run a simulation, or set CheckDeterminism");
+
+    private static string Describe(LiveResult result) => result.Argument.Bytes is []
+        ? "the result"
+        : $"the result for {CommandText.ToOneLine(Encoding.UTF8.GetString(result.Argument.Bytes))}";
+
+    private void Report(Func<string> describe, Exception? failure = null)
+    {
+        if (reports.Count(services.Timers.Now) is not null)
+            services.ReportWrongKeys($"ChangedBy of the query '{query.Name}' {describe()}", failure);
+    }
+
+    /// <remarks>On real threads, several commands may lie between the states. It names one of each type, undeclared types first.</remarks>
+    private string DescribeCommands(AppliedState<TState> before, AppliedState<TState> after)
+    {
+        var commands = new List<ReadOnlyMemory<byte>>();
+        if (!TryVisitCommands(before, after, (_, applied) => commands.Add(applied.Bytes)) || commands is []) return "a command";
+
+        var examples = commands.GroupBy(FindType)
+            .OrderBy(sameType => commandRules.Any(rule => rule.CommandType.IsAssignableFrom(sameType.Key)))
+            .Take(MaxNamedCommands)
+            .Select(sameType => $"{sameType.Key?.Name} {CommandText.Format(services.CommandSerializer, sameType.First())}");
+        var text = string.Join(", ", examples);
+        return commands.Count == 1 ? $"the command {text}" : $"one of {commands.Count} commands (such as {text})";
+    }
+
+    private Type? FindType(ReadOnlyMemory<byte> command)
+    {
+        try
+        {
+            return services.CommandSerializer.Deserialize(command)?.GetType();
+        }
+        catch (Exception)
+        {
+            return null;        // the message still has the bytes
+        }
+    }
+
+    /// <returns>False if the window no longer has them all.</returns>
+    private bool TryVisitCommands(
+        AppliedState<TState> before, AppliedState<TState> after, Action<FeedPosition, AppliedCommand<TResult>> visit)
+    {
+        for (var position = before.Entry; position.Index < after.Entry.Index;)
+        {
+            var page = services.Window.Read(position, upTo: after.Entry.Index);
+            if (page.Reset is not null || page.Last == position) return false;
+
+            for (var i = 0; i < page.Commands.Count; i++)
+                visit(new(services.Feed.History, page.Last.Term, page.Commands[i].Index), page.Commands[i]);
+            position = page.Last;
+        }
+
+        return true;
+    }
+}

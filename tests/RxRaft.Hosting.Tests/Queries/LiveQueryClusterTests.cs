@@ -1,0 +1,269 @@
+using System.Collections.Generic;
+using System.Diagnostics.Metrics;
+using System.Linq;
+using System.Reactive.Linq;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.Metrics.Testing;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
+using Microsoft.Reactive.Testing;
+using RxRaft.Testing;
+using Change = RxRaft.FeedItem<RxRaft.Hosting.Queries.Wallets, RxRaft.Hosting.Queries.WalletCommand, int>;
+using IWallets = RxRaft.IRaftClient<RxRaft.Hosting.Queries.Wallets, RxRaft.Hosting.Queries.WalletCommand, int>;
+
+namespace RxRaft.Hosting.Queries;
+
+/// <summary>Observers at three hosted nodes and at a remote client, in virtual time.</summary>
+public sealed class LiveQueryClusterTests : IDisposable
+{
+    private readonly FakeLogCollector log = new();
+    private SimulatedCluster cluster = null!;
+    private SimulatedClient client = null!;
+    private int maxLevel = 1;
+
+    private enum Mode { Simulation, Development, Production }
+
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 8)];
+
+    private NodeId Leader => cluster.Leader.Single();
+
+    private IEnumerable<string> Reports =>
+        log.GetSnapshot().Where(record => record.Id.Name == "QueryKeysWrong").Select(record => record.Message);
+
+    public void Dispose() => cluster.Dispose();
+
+    [Theory, MemberData(nameof(Seeds))]
+    public void Observers_agree_with_a_plain_evaluation_through_snapshots_failovers_and_a_migration(int seed)
+    {
+        Start(Mode.Production, seed);
+        var (random, states, checks) = (new Random(seed), new Dictionary<LogIndex, Wallets>(), new List<Action>());
+        var (commands, installedSnapshots) = (new SortedDictionary<LogIndex, WalletCommand>(), 0);
+        foreach (var node in cluster.Nodes) WatchNode(node);
+        for (var round = 0; round < 6; round++)
+        {
+            WatchRemotely(random.Next(WalletMachine.Owners));
+            var victim = cluster.Nodes[random.Next(3)];
+            if (round % 2 == 0) cluster.Network.IsolateNode(victim);
+            else Restart(Leader);
+            for (var batch = 0; batch < 4; batch++) Propose([.. Enumerable.Range(0, 8).Select(_ => WalletMachine.Draw(random))]);
+            cluster.Await(cluster[cluster.Leaders.Single(one => round % 2 == 1 || one != victim)].Operators.TryTakeSnapshot());
+            cluster.Network.HealAll();
+            Advance(5);
+            checks.ForEach(check => check());
+        }
+
+        maxLevel = 2;
+        foreach (var node in cluster.Nodes) Restart(node, downtime: 5);
+        Advance(10);
+
+        checks.ForEach(check => check());
+        Assert.Empty(Reports);
+        Assert.True(installedSnapshots > 0 && GetNode(Leader).LatestState.State.Get(0) > 900);
+
+        void Restart(NodeId node, int downtime = 0)
+        {
+            cluster.Kill(node);
+            Advance(downtime);
+            cluster.Restart(node);
+            Advance(3);
+            WatchNode(node);
+        }
+
+        void WatchNode(NodeId id)
+        {
+            var (node, own) = (GetNode(id), new List<(LogIndex Index, Wallets State)>());
+            node.LocalStates.Do(own.Add).Subscribe(applied => states[applied.Index] = applied.State);
+            node.ObserveChanges().Subscribe(change =>
+            {
+                if (change is Change.Applied applied) commands[applied.Position.Index] = applied.Command;
+                if (change is Change.Reset { Cause: ResetCause.TooOld }) installedSnapshots++;
+            });
+            foreach (var owner in Enumerable.Range(0, WalletMachine.Owners))
+            {
+                var values = Collect(node.Observe(random.Next(3) == 0 ? WalletMachine.Plain : WalletMachine.Keyed, owner));
+                checks.Add(() => Assert.Equal(
+                    own.Where(one => one.Index >= values[0].Index).Select(one => (one.Index, Result: one.State.Get(owner)))
+                        .ToObservable().DistinctUntilChanged(value => value.Result).ToEnumerable(),
+                    values));
+            }
+        }
+
+        void WatchRemotely(int owner)
+        {
+            var values = Use(wallets => Collect(wallets.Observe(WalletMachine.Keyed, owner)));
+            var feed = Use(wallets => Collect(wallets.ObserveChanges(WalletMachine.Payments, owner)));
+            checks.Add(() =>
+            {
+                Assert.All(values, value => Assert.Equal(states[value.Index].Get(owner), value.Result));
+                Assert.Equal(values.OrderBy(value => value.Index), values);
+                Assert.Equal(GetNode(Leader).LatestState.State.Get(owner), values[^1].Result);
+
+                var start = feed.OfType<Change.Reset>().Last().Position.Index;
+                Assert.Equal(
+                    commands.Where(one => one.Key > start && (one.Value as Pay)?.Owner == owner).Select(one => one.Key),
+                    feed.OfType<Change.Applied>().Select(item => item.Position.Index).Where(index => index > start));
+            });
+        }
+    }
+
+    [Fact]
+    public void Missed_change_fails_a_simulation_with_the_query_and_the_command()
+    {
+        Start(Mode.Simulation);
+        Observe(WalletMachine.Incomplete, 2);
+
+        var failure = Assert.Throws<PropertyViolationException>(() => Propose(new Pay(1), new Move(1, 2), new Pay(3)));
+
+        Assert.Matches("'incomplete' has missed that the command Move .* changes the result for 2", failure.Message);
+    }
+
+    [Fact]
+    public void Missed_change_is_corrected_and_logged_at_once_in_development()
+    {
+        Start(Mode.Development);
+        var values = Observe(WalletMachine.Incomplete, 2);
+
+        Propose(new Move(1, 2));
+
+        Assert.Equal([0, 1], values);
+        Assert.Contains("the command Move", Assert.Single(Reports));
+    }
+
+    [Fact]
+    public void Missed_change_is_corrected_and_logged_by_the_sweep_in_production()
+    {
+        Start(Mode.Production);
+        var values = Observe(WalletMachine.Incomplete, 2);
+
+        Propose(new Move(1, 2));
+        Assert.Equal([0], values);
+
+        Advance(1);
+        Assert.Equal([0, 1], values);
+        Assert.Contains("'incomplete' has missed a change of the result for 2", Assert.Single(Reports));
+    }
+
+    [Fact]
+    public void First_value_is_current_even_if_a_declaration_is_wrong()
+    {
+        Start(Mode.Production);
+        var earlier = Observe(WalletMachine.Incomplete, 2);
+        Propose(new Move(1, 2));
+
+        Assert.Equal([1], Observe(WalletMachine.Incomplete, 2));
+        Assert.Equal([0, 1], earlier);
+    }
+
+    [Fact]
+    public void Declaration_that_throws_is_logged_and_wakes_all_observers()
+    {
+        var careless = WalletMachine.Plain.ChangedBy((WalletCommand command) => [((Pay)command).Owner]);
+        Start(Mode.Production, queries: [careless]);
+        var values = Observe(careless, 2);
+
+        Propose(new Move(1, 2));
+
+        Assert.Equal([0, 1], values);
+        Assert.Contains("has thrown for the command Move", Assert.Single(Reports));
+    }
+
+    [Fact]
+    public void Thousands_of_observers_of_one_client_move_to_the_next_leader()
+    {
+        Start(Mode.Production);
+        var all = Use(wallets => Collect(Enumerable.Range(0, 5_000).Select(id => wallets.Observe(WalletMachine.Keyed, id % 2)).Merge()));
+        Advance(3);
+
+        cluster.Kill(Leader);
+        Propose(new Move(0, 1));
+        Advance(3);
+
+        Assert.Equal(5_000, all.Count(value => value.Result != 0));
+    }
+
+    [Fact]
+    public void Observer_that_was_served_waits_for_room_at_the_next_node_but_a_new_one_fails()
+    {
+        Start(Mode.Production, maxObservers: 600);
+        Use(wallets => Enumerable.Repeat(wallets.Observe(WalletMachine.Plain, 2), 599).Merge().Subscribe());
+        var values = Observe(WalletMachine.Plain, 1);
+        var others = cluster.Nodes.Where(node => node != Leader)
+            .Select(node => Enumerable.Repeat(GetNode(node).States, 600).Merge().Subscribe()).ToList();
+        cluster.Kill(Leader);
+        Propose(new Pay(1));
+        var refused = Use(wallets => Collect(wallets.Observe(WalletMachine.Plain, 3).Materialize()));
+        Advance(1);
+
+        others.ForEach(other => other.Dispose());
+        Advance(3);
+
+        Assert.Equal([0, 1], values);
+        Assert.Equal(RejectionCause.TooManySubscribers, Assert.IsType<RaftRequestException>(refused[0].Exception).Cause);
+    }
+
+    [Theory]
+    [InlineData("rxraft.query.observer.count", 2)]
+    [InlineData("rxraft.query.evaluations", 3)]
+    public void Metrics_count_a_local_and_a_remote_observer_and_their_shared_evaluation(string name, long expected)
+    {
+        Start(Mode.Production);
+        Observe(WalletMachine.Plain, 1);
+        GetNode(Leader).Observe(WalletMachine.Plain, 1).Subscribe();
+        Advance(1);
+        Propose(new Pay(1));
+
+        using var metric = new MetricCollector<long>(cluster.Invoke(Leader, all => all.GetService<IMeterFactory>()), "RxRaft", name);
+        metric.RecordObservableInstruments();
+
+        Assert.Equal((expected, "plain"), (metric.LastMeasurement!.Value, metric.LastMeasurement.Tags["rxraft.query.name"]));
+    }
+
+    private static List<T> Collect<T>(IObservable<T> source)
+    {
+        var items = new List<T>();
+        source.Subscribe(items.Add);
+        return items;
+    }
+
+    private void Start(Mode mode, int seed = 1, RaftQuery[]? queries = null, int maxObservers = 10_000)
+    {
+        var options = SimulatedClusterOptions.Create(nodes: 3, (ulong)seed).WithServices((_, services) => services
+            .AddLogging(logging => logging.AddProvider(new FakeLoggerProvider(log)))
+            .AddRaft(_ => { }, new WalletMachine(maxLevel)).ServeClients(queries ?? WalletMachine.Queries),
+            failOnExceptions: queries is null);
+        cluster = new(options with { CheckDeterminism = false, CustomizeNode = Customize }, new TestScheduler());
+        cluster.Start();
+        client = cluster.AddClient("web", (IServiceCollection services) => services.AddRaftClient(_ => { }, new WalletMachine(2)));
+        Advance(5);
+
+        RaftNodeOptions Customize(RaftNodeOptions node) => node with
+        {
+            CheckDeterminism = mode == Mode.Development,
+            Simulation = mode == Mode.Simulation ? node.Simulation : node.Simulation with { ReportWrongKeys = null },
+            Protocol = node.Protocol with
+            {
+                Limits = new() { MaxObservers = maxObservers },
+                Snapshots = new() { TrailingEntries = 1, MaxCatchUpBytes = 1 },
+            },
+        };
+    }
+
+    private RaftNode<Wallets, WalletCommand, int> GetNode(NodeId node) => cluster.GetNode<Wallets, WalletCommand, int>(node);
+
+    private T Use<T>(Func<IWallets, T> call) => cluster.Invoke(client, services => call(services.GetRequiredService<IWallets>()));
+
+    private List<long> Observe(RaftQuery<Wallets, int, long> query, int owner)
+    {
+        var values = Use(wallets => Collect(wallets.Observe(query, owner).Select(value => value.Result)));
+        Advance(0.2);
+        return values;
+    }
+
+    private void Propose(params WalletCommand[] commands)
+    {
+        foreach (var result in Use(wallets => commands.Select(command => wallets.ProposeAsync(command)).ToList())) cluster.Await(result);
+        Advance(0.1);
+    }
+
+    private void Advance(double seconds) => cluster.RunFor(TimeSpan.FromSeconds(seconds));
+}

@@ -1,0 +1,100 @@
+using System.Collections.Generic;
+using System.Collections.Immutable;
+using System.Linq;
+using System.Reactive.Concurrency;
+using System.Text.Json.Serialization;
+
+namespace RxRaft.Hosting.Queries;
+
+internal sealed record Wallets(ImmutableSortedDictionary<int, long> Balances)
+{
+    public long Get(int owner) => Balances.GetValueOrDefault(owner);
+
+    public Wallets Add(int owner, long amount) => new(Balances.SetItem(owner, Get(owner) + amount));
+
+    public Wallets AddToAll(long amount) => Balances.Keys.Aggregate(this, (wallets, owner) => wallets.Add(owner, amount));
+}
+
+[JsonDerivedType(typeof(Pay), "pay"), JsonDerivedType(typeof(Move), "move"), JsonDerivedType(typeof(Bonus), "bonus")]
+[JsonDerivedType(typeof(Raffle), "raffle"), JsonDerivedType(typeof(Audit), "audit")]
+internal abstract record WalletCommand;
+
+internal sealed record Pay(int Owner, long Amount = 1) : WalletCommand;
+
+internal sealed record Move(int From, int To) : WalletCommand;
+
+/// <summary>Changes all wallets.</summary>
+internal sealed record Bonus : WalletCommand;
+
+/// <summary>Changes a wallet that only its result names.</summary>
+internal sealed record Raffle : WalletCommand;
+
+/// <summary>Changes nothing.</summary>
+internal sealed record Audit : WalletCommand;
+
+/// <summary>Its second level adds 1,000 to each wallet.</summary>
+internal sealed class WalletMachine(int maxLevel = 1) : JsonStateMachine<Wallets, WalletCommand, int>
+{
+    public const int Owners = 6;
+
+    public static readonly RaftQuery<Wallets, int, long> Plain = new("plain", (wallets, owner) => wallets.Get(owner));
+
+    public static readonly RaftQuery<Wallets, int, long> Keyed = AddKeys(new("keyed", (wallets, owner) => wallets.Get(owner)));
+
+    /// <summary>It declares only payments.</summary>
+    public static readonly RaftQuery<Wallets, int, long> Incomplete =
+        new RaftQuery<Wallets, int, long>("incomplete", (wallets, owner) => wallets.Get(owner)).ChangedBy((Pay pay) => [pay.Owner]);
+
+    public static readonly FeedFilter<Wallets, WalletCommand, int, int> Payments =
+        new("payments", (wallets, _) => wallets, keys: (command, _) => command is Pay pay ? [pay.Owner] : []);
+
+    public static readonly RaftQuery[] Queries = [Plain, Keyed, Incomplete, Payments];
+
+    public override Wallets InitialState => new(ImmutableSortedDictionary<int, long>.Empty);
+
+    public override int MaxFeatureLevel => maxLevel;
+
+    public static RaftQuery<Wallets, int, long> AddKeys(RaftQuery<Wallets, int, long> query) => query
+        .ChangedBy((Pay pay) => [pay.Owner])
+        .ChangedBy((Move move) => [move.From, move.To])
+        .ChangedBy((Raffle _, int winner) => [winner])
+        .ChangedBy<Bonus>();
+
+    public static WalletCommand Draw(Random random) => random.Next(12) switch
+    {
+        0 => new Bonus(),
+        1 => new Raffle(),
+        2 => new Audit(),
+        < 6 => new Move(random.Next(Owners), random.Next(Owners)),
+        _ => new Pay(random.Next(Owners), random.Next(-1, 2)),
+    };
+
+    /// <summary>Starts a cluster of one node, with the settings of production.</summary>
+    /// <param name="scheduler">Null for real threads.</param>
+    public static RaftNode<Wallets, WalletCommand, int> StartNode(IScheduler? scheduler, Limits? limits = null)
+    {
+        var members = ClusterConfiguration.Of(1);
+        var options = new RaftNodeOptions
+        {
+            Id = new(1),
+            InitialConfiguration = members,
+            Transport = new InMemoryNetwork(members).Connect(new(1)),
+            Storage = new InMemoryStorage(),
+            Protocol = ProtocolOptions.Paper with { Limits = limits ?? new() },
+            Scheduler = scheduler,
+            CheckDeterminism = false,
+        };
+        return RaftNode.Start(options, new WalletMachine());
+    }
+
+    public override Wallets UpgradeState(Wallets state, int featureLevel) => state.AddToAll(1_000);
+
+    public override (Wallets State, int Result) Apply(Wallets state, WalletCommand command, ApplyContext context) => command switch
+    {
+        Pay(var owner, var amount) => (state.Add(owner, amount), 0),
+        Move(var from, var to) => (state.Add(from, -1).Add(to, 1), 0),
+        Bonus => (state.AddToAll(1), 0),
+        Raffle when (int)(context.Index.Value % Owners) is var winner => (state.Add(winner, 1), winner),
+        _ => (state, 0),
+    };
+}
