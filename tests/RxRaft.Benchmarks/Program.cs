@@ -20,6 +20,7 @@ internal static class Program
             FeedBenchmark.CreateCommand(),
             LockComparison.CreateCommand(),
             WorkerComparison.CreateCommand(),
+            GrowthBenchmark.CreateCommand(),
             Soak.CreateCommand(),
             Ablation.CreateCommand(),
             ServiceComparison.CreateTurnCommand(),

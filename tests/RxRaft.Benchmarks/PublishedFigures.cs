@@ -12,7 +12,7 @@ internal static class PublishedFigures
     private const string Folder = "src/docs/internals", Page = $"{Folder}/benchmarks.md", FrontPage = "README.md";
 
     /// <summary>Each prints the section with its name.</summary>
-    private static readonly string[] Benchmarks = ["service", "state", "keys", "failover", "feed", "locks", "workers"];
+    private static readonly string[] Benchmarks = ["service", "state", "keys", "failover", "feed", "growth", "locks", "workers"];
 
     private static readonly Cli.Option<int?> RepsOption =
         CommandOptions.CreateNumber<int>("--reps", "Runs of each system, as deployed and at full speed (3).");
@@ -48,7 +48,13 @@ internal static class PublishedFigures
         Markdown.ReplaceSection(Page, "setup", "**The last run has not ended, so these tables are from different builds.**");
         foreach (var name in Benchmarks)
         {
-            var text = await ServiceProcess.Create(name == "service" ? [name, "--reps", $"{turns}"] : [name]).RunAsync();
+            string[] options = name switch
+            {
+                "service" => ["--reps", $"{turns}"],
+                "growth" => ["--reps", $"{turns}", "--plot", $"{Folder}/growth.svg"],
+                _ => [],
+            };
+            var text = await ServiceProcess.Create([name, .. options]).RunAsync();
             Console.WriteLine($"\n{text}");
             Markdown.ReplaceSection(Page, name, text);
             if (name == "service") Markdown.ReplaceSection(FrontPage, name, text);

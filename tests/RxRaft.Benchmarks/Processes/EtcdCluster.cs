@@ -49,6 +49,10 @@ internal sealed class EtcdCluster(int electionMs = 1000) : ProcessCluster("etcd"
     public TestProcess StartWorkers(IEnumerable<int> nodes, TimeSpan lifetime) => StartServer(
         Programs.Create(DriverPath, "-endpoints", FormatEndpoints(nodes), "-test", "workers", "-lifetime", $"{lifetime.TotalSeconds:F0}"));
 
+    /// <summary>Starts the driver in growth.go, with one watch for each of so many keys.</summary>
+    public TestProcess StartWatches(int keys) =>
+        StartServer(Programs.Create(DriverPath, "-endpoints", FormatEndpoints(NodeIds), "-test", "growth", "-watchers", $"{keys}"));
+
     public override async Task<bool> WriteAsync(int id, CancellationToken cancellationToken) =>
         await PostAsync(id, "kv/put", Put, cancellationToken) is not null;
 

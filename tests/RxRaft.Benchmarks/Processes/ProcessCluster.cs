@@ -24,6 +24,9 @@ internal abstract class ProcessCluster(string name) : IDisposable
 
     public LineClient Client { get; } = new();
 
+    /// <summary>The processor time of the running nodes together.</summary>
+    public double ProcessorSeconds => nodes.Values.Sum(node => node.ProcessorTime.TotalSeconds);
+
     /// <summary>A directory that is deleted with the cluster.</summary>
     protected string RootDirectory => directory;
 

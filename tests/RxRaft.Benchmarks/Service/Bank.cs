@@ -29,6 +29,21 @@ internal sealed class Bank : JsonStateMachine<ImmutableDictionary<string, long>,
 
 internal static class BankQueries
 {
+    public const string BonusAccount = "bonus";
+
     public static readonly RaftQuery<ImmutableDictionary<string, long>, string, long> Balance =
         new("balance", (accounts, name) => accounts.GetValueOrDefault(name));
+
+    public static readonly RaftQuery<ImmutableDictionary<string, long>, string, long> KeyedBalance =
+        new RaftQuery<ImmutableDictionary<string, long>, string, long>("keyed", (accounts, name) => accounts.GetValueOrDefault(name))
+            .ChangedBy((Deposit deposit) => [deposit.Account]);
+
+    /// <summary>Adds <see cref="BonusAccount"/> to each balance, so that one deposit can change all results.</summary>
+    public static readonly RaftQuery<ImmutableDictionary<string, long>, string, long> BalanceWithBonus =
+        new RaftQuery<ImmutableDictionary<string, long>, string, long>(
+                "with-bonus", (accounts, name) => accounts.GetValueOrDefault(name) + accounts.GetValueOrDefault(BonusAccount))
+            .ChangedBy((Deposit deposit) => [deposit.Account])
+            .ChangedBy((Deposit deposit) => [deposit.Account], keyOf: _ => BonusAccount);
+
+    public static readonly RaftQuery[] All = [Balance, KeyedBalance, BalanceWithBonus];
 }

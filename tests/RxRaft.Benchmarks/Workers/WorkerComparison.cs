@@ -77,10 +77,10 @@ internal static class WorkerComparison
     private static async Task<string> MeasureIdleAsync(IWorkerFleet fleet, int workers, TimeSpan duration)
     {
         var firstIndex = await GetLogIndexAsync(fleet.Servers);
-        var before = GetProcessorSeconds(fleet.Servers);
+        var before = fleet.Servers.ProcessorSeconds;
         var clock = Stopwatch.StartNew();
         await Observable.Timer(duration);
-        var load = (GetProcessorSeconds(fleet.Servers) - before) / clock.Elapsed.TotalSeconds;
+        var load = (fleet.Servers.ProcessorSeconds - before) / clock.Elapsed.TotalSeconds;
         var entries = await GetLogIndexAsync(fleet.Servers) - firstIndex;
         var owners = await fleet.CountAsync();
         return FormattableString.Invariant($"{100 * load:F1} / {entries}") + (owners == workers ? "" : $" (invalid: {owners} workers)");
@@ -97,9 +97,6 @@ internal static class WorkerComparison
 
         return FormattableString.Invariant($"{times.Median(time => time):F0} / {times.Max():F0}");
     }
-
-    private static double GetProcessorSeconds(ProcessCluster servers) =>
-        ProcessCluster.NodeIds.Sum(id => servers.GetProcess(id).ProcessorTime.TotalSeconds);
 
     private static async Task<long> GetLogIndexAsync(ProcessCluster servers) =>
         long.Parse((await servers.GetStatusAsync(id: 1, default)).View.Split(' ')[1], CultureInfo.InvariantCulture);

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.IO;
 using System.Linq;
 using System.Threading;
@@ -7,9 +8,10 @@ using Microsoft.Extensions.DependencyInjection;
 namespace RxRaft.Benchmarks;
 
 /// <summary>Three processes with the part of the workers, default settings and the default garbage collector.</summary>
-internal sealed class WorkerServers() : ProcessCluster("RxRaft")
+/// <param name="hasBank">Whether they also serve the bank.</param>
+internal sealed class WorkerServers(bool hasBank = false) : ProcessCluster("RxRaft")
 {
-    private const string NodeCommand = "workers-node";
+    private const string NodeCommand = "workers-node", HeapRequest = "heap";
 
     public string[] Addresses => [.. NodeIds.Select(id => $"127.0.0.1:{GetPeerPort(id)}")];
 
@@ -18,9 +20,10 @@ internal sealed class WorkerServers() : ProcessCluster("RxRaft")
     {
         var id = new Cli.Argument<int>("id");
         var directory = new Cli.Argument<string>("directory");
+        var bank = new Cli.Argument<bool>("bank");
         var addresses = new Cli.Argument<string[]>("addresses");
-        return new Cli.Command(NodeCommand) { Hidden = true, Arguments = { id, directory, addresses } }.RunsAsync(input =>
-            RunNodeAsync(input.GetValue(id), input.GetRequiredValue(directory), input.GetRequiredValue(addresses)));
+        return new Cli.Command(NodeCommand) { Hidden = true, Arguments = { id, directory, bank, addresses } }.RunsAsync(input =>
+            RunNodeAsync(input.GetValue(id), input.GetRequiredValue(directory), input.GetValue(bank), input.GetRequiredValue(addresses)));
     }
 
     public override async Task<(bool IsLeader, string View)> GetStatusAsync(int id, CancellationToken cancellationToken)
@@ -30,13 +33,22 @@ internal sealed class WorkerServers() : ProcessCluster("RxRaft")
         return (view.StartsWith($"{id} ", StringComparison.Ordinal), view);
     }
 
-    protected override TestProcess StartProcess(int id, string dataDirectory) =>
-        StartServer(ServiceProcess.Create([NodeCommand, $"{id}", RootDirectory, .. Addresses]));
+    /// <summary>Returns the bytes of all live objects of a node.</summary>
+    public async Task<long> MeasureHeapAsync(int id)
+    {
+        GetProcess(id).SendLine(HeapRequest);
+        return long.Parse(await GetProcess(id).ReadLineAsync() ?? throw new IOException("It has ended"), CultureInfo.InvariantCulture);
+    }
 
-    private static async Task RunNodeAsync(int id, string directory, string[] addresses)
+    protected override TestProcess StartProcess(int id, string dataDirectory) =>
+        StartServer(ServiceProcess.Create([NodeCommand, $"{id}", RootDirectory, $"{hasBank}", .. Addresses]));
+
+    private static async Task RunNodeAsync(int id, string directory, bool hasBank, string[] addresses)
     {
         var builder = ServiceProcess.CreateNodeBuilder(id, directory, addresses);
-        builder.Services.AddRaft(builder.Configuration.GetSection("Raft")).AddWorkers();
+        var section = builder.Configuration.GetSection("Raft");
+        if (hasBank) builder.Services.AddRaft(section, new Bank()).ServeClients(BankQueries.All).AddWorkers();
+        else builder.Services.AddRaft(section).AddWorkers();
         using var host = builder.Build();
         await host.StartAsync();
         var node = host.Services.GetRequiredService<RaftNode>();
@@ -44,8 +56,10 @@ internal sealed class WorkerServers() : ProcessCluster("RxRaft")
 
         void Answer()
         {
-            while (Console.ReadLine() is not null)
-                Console.WriteLine($"{node.State.LeaderId.IfNone(default(NodeId)).Value} {node.State.Log.LastIndex.Value}");
+            while (Console.ReadLine() is { } request)
+                Console.WriteLine(request == HeapRequest
+                    ? $"{GC.GetTotalMemory(forceFullCollection: true)}"
+                    : $"{node.State.LeaderId.IfNone(default(NodeId)).Value} {node.State.Log.LastIndex.Value}");
         }
     }
 }

@@ -7,6 +7,7 @@
 //	etcd -endpoints <leader> -test put           prints requests per second, p50 and p99 in ms; or: -test get
 //	etcd -endpoints <leader> -test watch         prints the events per second that watchers get
 //	etcd -endpoints <some> -test workers         runs idle workers, see workers.go
+//	etcd -endpoints <all> -test growth           watches many keys, see growth.go
 package main
 
 import (
@@ -138,7 +139,7 @@ func watch(endpoint string, watchers, callers, connections, commands int) {
 
 func main() {
 	endpoints := flag.String("endpoints", "", "client endpoints of etcd, separated by commas")
-	test := flag.String("test", "", "put, get, watch or workers")
+	test := flag.String("test", "", "put, get, watch, workers or growth")
 	callers := flag.Int("callers", 64, "number of callers")
 	connections := flag.Int("connections", 8, "number of gRPC connections")
 	length := flag.Duration("length", 3*time.Second, "duration of the measurement")
@@ -152,6 +153,10 @@ func main() {
 	}
 	if *test == "workers" {
 		runWorkers(strings.Split(*endpoints, ","), *lifetime)
+		return
+	}
+	if *test == "growth" {
+		runGrowth(strings.Split(*endpoints, ","), *watchers)
 		return
 	}
 	if *test == "watch" {

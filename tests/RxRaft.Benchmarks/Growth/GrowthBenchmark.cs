@@ -1,0 +1,117 @@
+using System.Collections.Generic;
+using System.Diagnostics;
+using System.Globalization;
+using System.IO;
+using System.Linq;
+using System.Threading.Tasks;
+using static System.FormattableString;
+using static RxRaft.Benchmarks.CommandOptions;
+
+namespace RxRaft.Benchmarks;
+
+/// <summary>How the cost of 100 changes a second grows with the number of observers, beside etcd's watches.</summary>
+internal static class GrowthBenchmark
+{
+    private const string Plain = "plain query", Keyed = "with keys", Etcd = "etcd";
+    private const int WarmUpChanges = 200, MeasuredChanges = 500;
+
+    private static readonly string[] Systems = [Keyed, Plain, Etcd];
+    private static readonly int[] Sizes = [100, 2_000, 10_000, 100_000];
+
+    private static readonly Cli.Option<int?> RepsOption = CreateNumber<int>("--reps", "Runs of each system at each size (3).");
+    private static readonly Cli.Option<string> PlotOption = CreateText("--plot", "The SVG file to write (growth.svg).");
+    private static readonly Cli.Option<bool> FailoverOption = CreateFlag("--only-failover", "Measure only the loss of the leader.");
+
+    public static Cli.Command CreateCommand() =>
+        new Cli.Command("growth", "Up to 100,000 observers against etcd's watches.") { RepsOption, PlotOption, FailoverOption }
+            .RunsAsync(RunAsync);
+
+    private static async Task RunAsync(Cli.ParseResult input)
+    {
+        var (reps, plot) = (input.GetValue(RepsOption) ?? 3, Path.GetFullPath(input.GetValue(PlotOption) ?? "growth.svg"));
+        if (!Directory.Exists(Path.GetDirectoryName(plot))) throw new UsageException($"The folder of {plot} does not exist");
+
+        using var bank = new ObservedBank(accounts: Sizes[^1]);
+        await bank.StartAsync();
+        if (!input.GetValue(FailoverOption)) await ReportCostsAsync(bank, reps, plot);
+        await ReportFailoversAsync(bank, reps);
+    }
+
+    private static async Task ReportCostsAsync(ObservedBank bank, int reps, string plot)
+    {
+        var bytes = await MeasureMemoryAsync(bank);
+        var costs = await CompareAsync(bank, reps);
+
+        await File.WriteAllTextAsync(plot, Plot.Draw("observers", "processor ms per second", Systems, Sizes, GetLoad));
+        Console.WriteLine(Markdown.FormatTable(
+            ["observers", .. Systems], Sizes.Select(string[] (size) => [Invariant($"{size:N0}"), .. Systems.Select(Describe(size))])));
+        Console.WriteLine(Invariant($"\nAn observer with keys takes **{bytes:N0} bytes** of its node's heap."));
+
+        double GetLoad(string system, int size) => costs[(system, size)].Median(cost => cost.Load);
+
+        Func<string, string> Describe(int size) =>
+            system => Invariant($"{GetLoad(system, size):N0} ms/s, {costs[(system, size)].Median(cost => cost.Delay):N1} ms");
+    }
+
+    private static async Task<long> MeasureMemoryAsync(ObservedBank bank)
+    {
+        var leader = await bank.Servers.WaitForLeaderAsync();
+        var before = await bank.Servers.MeasureHeapAsync(leader);
+        await bank.ObserveAsync(BankQueries.KeyedBalance, Sizes[^1]);
+        var after = await bank.Servers.MeasureHeapAsync(leader);
+        return (after - before) / Sizes[^1];
+    }
+
+    private static async Task<ILookup<(string System, int Size), Cost>> CompareAsync(ObservedBank bank, int reps)
+    {
+        using var etcd = await EtcdCluster.StartAsync();
+        await etcd.WaitForLeaderAsync();
+        await bank.DepositAsync(4 * MeasuredChanges);       // .NET compiles the code of observers meanwhile
+
+        var costs = new List<(string System, int Size, Cost Cost)>();
+        foreach (var size in Sizes)
+        {
+            using var watches = etcd.StartWatches(size);
+            for (var rep = 0; rep < reps; rep++)
+            {
+                costs.Add((Etcd, size, await MeasureAsync(etcd, count => PutAsync(watches, count))));
+                foreach (var (system, query) in new[] { (Keyed, BankQueries.KeyedBalance), (Plain, BankQueries.Balance) })
+                {
+                    await bank.ObserveAsync(query, size);
+                    costs.Add((system, size, await MeasureAsync(bank.Servers, bank.DepositAsync)));
+                }
+            }
+        }
+
+        return costs.ToLookup(run => (run.System, run.Size), run => run.Cost);
+    }
+
+    private static async Task<double> PutAsync(TestProcess driver, int count)
+    {
+        driver.SendLine($"{count}");
+        return double.Parse(await driver.ReadLineAsync() ?? throw new IOException("The driver has ended"), CultureInfo.InvariantCulture);
+    }
+
+    private static async Task<Cost> MeasureAsync(ProcessCluster servers, Func<int, Task<double>> change)
+    {
+        await change(WarmUpChanges);
+        var (before, clock) = (servers.ProcessorSeconds, Stopwatch.StartNew());
+        var delay = await change(MeasuredChanges);
+        return new(1_000 * (servers.ProcessorSeconds - before) / clock.Elapsed.TotalSeconds, delay);
+    }
+
+    private static async Task ReportFailoversAsync(ObservedBank bank, int reps)
+    {
+        await bank.ObserveAsync(BankQueries.BalanceWithBonus, Sizes[^1]);
+        var kills = new List<(double Seconds, int LostLeases)>();
+        while (kills.Count < reps) kills.Add(await bank.KillLeaderAsync());
+
+        Console.WriteLine(Invariant($"When the leader is killed, and one command then changes {Sizes[^1]:N0} results,"));
+        Console.WriteLine(Invariant($"all observers are current **{kills.Median(kill => kill.Seconds):F1} s** after the kill ")
+            + Invariant($"(at most {kills.Max(kill => kill.Seconds):F1} s). Leases lost: {kills.Sum(kill => kill.LostLeases)}."));
+    }
+
+    /// <param name="Load">The processor time of the three servers, in ms per second.</param>
+    /// <param name="Delay">The median time from a call to its observer, in ms.</param>
+    private sealed record Cost(double Load, double Delay);
+}
