@@ -86,11 +86,8 @@ internal static class GrowthBenchmark
         return costs.ToLookup(run => (run.System, run.Size), run => run.Cost);
     }
 
-    private static async Task<double> PutAsync(TestProcess driver, int count)
-    {
-        driver.SendLine($"{count}");
-        return double.Parse(await driver.ReadLineAsync() ?? throw new IOException("The driver has ended"), CultureInfo.InvariantCulture);
-    }
+    private static async Task<double> PutAsync(TestProcess driver, int count) =>
+        double.Parse(await driver.RequestAsync($"{count}"), CultureInfo.InvariantCulture);
 
     private static async Task<Cost> MeasureAsync(ProcessCluster servers, Func<int, Task<double>> change)
     {

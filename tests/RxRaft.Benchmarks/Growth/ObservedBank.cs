@@ -35,10 +35,8 @@ internal sealed class ObservedBank(int accounts) : IDisposable
         await Servers.WaitForLeaderAsync();
         while (hosts.Count <= ObservingClients)
         {
-            var builder = Host.CreateEmptyApplicationBuilder(new());
-            builder.Configuration["Cluster"] = "service";
-            foreach (var (index, address) in Servers.Addresses.Index()) builder.Configuration[$"Addresses:{index}"] = address;
-            builder.Services.AddRaftClient(builder.Configuration, new Bank()).AddWorkers();
+            var builder = Servers.CreateClientBuilder();
+            builder.Services.AddRaftClient(builder.Configuration.GetSection("Raft"), new Bank()).AddWorkers();
             hosts.Add(builder.Build());
             await hosts[^1].StartAsync();
         }

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.IO;
 using System.Threading.Tasks;
 
 namespace RxRaft.Benchmarks;
@@ -34,9 +33,5 @@ internal sealed class EtcdFleet(EtcdCluster servers, TestProcess driver) : IWork
         servers.Dispose();
     }
 
-    private async Task<int> AskAsync(string request)
-    {
-        driver.SendLine(request);
-        return int.Parse(await driver.ReadLineAsync() ?? throw new IOException("The driver has ended"), CultureInfo.InvariantCulture);
-    }
+    private async Task<int> AskAsync(string request) => int.Parse(await driver.RequestAsync(request), CultureInfo.InvariantCulture);
 }

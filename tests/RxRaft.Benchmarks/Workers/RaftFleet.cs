@@ -23,11 +23,8 @@ internal sealed class RaftFleet(int partitions) : IWorkerFleet
 
     public async Task AddAsync()
     {
-        var builder = Host.CreateEmptyApplicationBuilder(new());
-        var section = builder.Configuration.GetSection("Raft");
-        section["Cluster"] = "service";
-        foreach (var (index, address) in servers.Addresses.Index()) section[$"Addresses:{index}"] = address;
-        builder.Services.AddRaftClient(section).AddWorkers(new() { Lifetime = WorkerComparison.Lifetime });
+        var builder = servers.CreateClientBuilder();
+        builder.Services.AddRaftClient(builder.Configuration.GetSection("Raft")).AddWorkers(new() { Lifetime = WorkerComparison.Lifetime });
         var host = builder.Build();
         hosts.Push(host);
         await host.StartAsync();

@@ -1,9 +1,9 @@
 using System.Globalization;
-using System.IO;
 using System.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace RxRaft.Benchmarks;
 
@@ -28,16 +28,22 @@ internal sealed class WorkerServers(bool hasBank = false) : ProcessCluster("RxRa
 
     public override async Task<(bool IsLeader, string View)> GetStatusAsync(int id, CancellationToken cancellationToken)
     {
-        GetProcess(id).SendLine("status");
-        var view = await GetProcess(id).ReadLineAsync() ?? throw new IOException("The node has ended");
+        var view = await GetProcess(id).RequestAsync("status");
         return (view.StartsWith($"{id} ", StringComparison.Ordinal), view);
     }
 
     /// <summary>Returns the bytes of all live objects of a node.</summary>
-    public async Task<long> MeasureHeapAsync(int id)
+    public async Task<long> MeasureHeapAsync(int id) =>
+        long.Parse(await GetProcess(id).RequestAsync(HeapRequest), CultureInfo.InvariantCulture);
+
+    /// <summary>Returns a builder with the settings of a client of these servers in its section <c>Raft</c>.</summary>
+    public HostApplicationBuilder CreateClientBuilder()
     {
-        GetProcess(id).SendLine(HeapRequest);
-        return long.Parse(await GetProcess(id).ReadLineAsync() ?? throw new IOException("It has ended"), CultureInfo.InvariantCulture);
+        var builder = Host.CreateEmptyApplicationBuilder(new());
+        var section = builder.Configuration.GetSection("Raft");
+        section["Cluster"] = "service";
+        foreach (var (index, address) in Addresses.Index()) section[$"Addresses:{index}"] = address;
+        return builder;
     }
 
     protected override TestProcess StartProcess(int id, string dataDirectory) =>
