@@ -34,7 +34,7 @@ internal sealed class FeedCursor<TState, TCommand, TResult> : IDisposable
     /// <param name="after">Null to begin with the state that the node has now.</param>
     /// <param name="filter">If it has keys, the cursor skips the commands of other keys wherever they are indexed.</param>
     /// <exception cref="RaftRequestException">There is no room for another subscriber.</exception>
-    public FeedCursor(NodeFeed<TState, TCommand, TResult> feed, FeedPosition? after, BoundFilter<TState, TCommand, TResult>? filter = null)
+    public FeedCursor(NodeFeed<TState, TCommand, TResult> feed, FeedPosition? after, BoundFilter<TState, TCommand, TResult>? filter)
     {
         FeedAdmission.CheckProcess(feed.Observers.FindShortage);
         this.feed = feed;

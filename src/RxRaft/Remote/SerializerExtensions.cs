@@ -24,13 +24,9 @@ internal static class SerializerExtensions
         }
     }
 
-    /// <exception cref="InvalidOperationException">The value does not fit into a frame. Its serializer was stopped early.</exception>
-    public static ByteString SerializeForFrame<T>(this ISerializer<T> serializer, T value, int maxFrameBytes)
-    {
-        var buffer = SerializationBuffer.Rent(maxFrameBytes);
-        serializer.Serialize(value, buffer);
-        return UnsafeByteOperations.UnsafeWrap(buffer.Complete());
-    }
+    /// <inheritdoc cref="SerializationBuffer.Serialize"/>
+    public static ByteString SerializeForFrame<T>(this ISerializer<T> serializer, T value, int maxFrameBytes) =>
+        UnsafeByteOperations.UnsafeWrap(SerializationBuffer.Serialize(serializer, value, maxFrameBytes));
 
     /// <summary>Reads a result or a state that a node has sent, and skips the JSON members that this program does not know.</summary>
     /// <remarks>A node must refuse them, because its state would differ from that of its peers. A client replicates nothing.</remarks>

@@ -121,6 +121,14 @@ internal sealed class SerializationBuffer : IBufferWriter<byte>
         return rented;
     }
 
+    /// <exception cref="InvalidOperationException">The value does not fit into a frame. Its serializer was stopped early.</exception>
+    public static byte[] Serialize<T>(ISerializer<T> serializer, T value, int maxFrameBytes)
+    {
+        var buffer = Rent(maxFrameBytes);
+        serializer.Serialize(value, buffer);
+        return buffer.Complete();
+    }
+
     /// <exception cref="InvalidOperationException">A value of this length does not fit into a frame.</exception>
     public static void RequireFit(long length, int maxFrameBytes)
     {

@@ -11,11 +11,12 @@ namespace RxRaft;
 internal sealed class QueryHandler<TState, TCommand, TResult>(
     RaftNode<TState, TCommand, TResult> node, ServedMachine<TState, TCommand, TResult> machine)
 {
-    private readonly RaftQuery<TState, TState> wholeState = new(state => state) { ResultSerializer = node.StateMachine.StateSerializer };
-
     private readonly FeedSource<TState, TCommand, TResult> feed = new(
         node.Feed, node.StateMachine.StateSerializer,
         new(node.StateMachine.ResultSerializer, machine.MaxFrameBytes, node.State.Options.Limits.FeedLimit), machine.MaxFrameBytes);
+
+    private RaftQuery<TState, TState> WholeState => LazyInitializer.EnsureInitialized(
+        ref field, () => new(state => state) { ResultSerializer = node.StateMachine.StateSerializer });
 
     private SharedRead FirstRead => field ??= new(ConfirmObserversAsync, node.Feed.Observers);
 
@@ -37,7 +38,7 @@ internal sealed class QueryHandler<TState, TCommand, TResult>(
 
         var isWholeState = query.Name is "";
         var argument = isWholeState ? default : query.Argument.Memory;
-        return (isWholeState ? wholeState : node.Queries.Find(new(query.Name, argument))).Bind(offered =>
+        return (isWholeState ? WholeState : node.Queries.Find(new(query.Name, argument))).Bind(offered =>
         {
             var sender = new ValueSender<TState, TCommand, TResult>(machine, offered.Name, client, output);
             return node.LiveQueries.Subscribe(offered, new(argument, sender) { MaxFrameBytes = machine.MaxFrameBytes }, FirstRead);
@@ -88,7 +89,7 @@ internal sealed class QueryHandler<TState, TCommand, TResult>(
 
         var name = query.Name;
         return name is ""
-            ? CreateReader(wholeState.BindWriter(default))
+            ? CreateReader(WholeState.BindWriter(default))
             : node.Queries.BindQuery(new(name, query.Argument.Memory)).Map(CreateReader);
 
         Func<Reply> CreateReader(Action<object?, IBufferWriter<byte>> write) => () => ReadLatest(name, write, client);

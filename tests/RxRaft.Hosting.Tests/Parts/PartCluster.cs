@@ -12,10 +12,12 @@ internal sealed class PartCluster : IDisposable
 {
     private readonly Dictionary<NodeId, Action<IServiceCollection>> programs = [];
 
-    public PartCluster(Action<IServiceCollection> program, bool failOnExceptions = true)
+    public PartCluster(Action<IServiceCollection> program, bool failOnExceptions = true, bool checksQueryKeys = true)
     {
         var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1)
             .WithServices((node, services) => programs.GetValueOrDefault(node, program)(services), failOnExceptions);
+        if (!checksQueryKeys)       // that check runs every observed query after each command
+            options = options with { CustomizeNode = node => node with { Simulation = node.Simulation with { ReportWrongKeys = null } } };
         Cluster = new(options, new TestScheduler());
         Transcript.Describe(Cluster).Subscribe(Lines.Add);
         Cluster.Start();

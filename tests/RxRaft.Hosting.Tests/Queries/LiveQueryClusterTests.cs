@@ -1,7 +1,9 @@
+using System.Buffers;
 using System.Collections.Generic;
 using System.Diagnostics.Metrics;
 using System.Linq;
 using System.Reactive.Linq;
+using System.Runtime.InteropServices;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.Metrics.Testing;
 using Microsoft.Extensions.Logging;
@@ -168,6 +170,24 @@ public sealed class LiveQueryClusterTests : IDisposable
     }
 
     [Fact]
+    public void Observations_do_not_keep_their_last_large_values_in_memory()
+    {
+        var (atNode, remoteValues) = (new TrackingSerializer(), 0);
+        var large = new RaftQuery<Wallets, int, string>("large", (all, owner) => $"{all.Get(owner),2000}");
+        var tracked = new RaftQuery<Wallets, int, string>(large.Name, large.Read) { ResultSerializer = atNode };
+        Start(Mode.Production, queries: [large]);
+        Use(wallets => wallets.Observe(large, 1).Subscribe(_ => remoteValues++));
+        GetNode(Leader).Observe(tracked, 1).Subscribe();        // it reads the same array that the connection sends
+        Advance(1);
+        Propose(new Pay(1));
+
+        GC.Collect();
+
+        Assert.Equal(2, remoteValues);
+        Assert.Equal([false, false], atNode.Arrays.Select(array => array.IsAlive));
+    }
+
+    [Fact]
     public void Thousands_of_observers_of_one_client_move_to_the_next_leader()
     {
         Start(Mode.Production);
@@ -266,4 +286,17 @@ public sealed class LiveQueryClusterTests : IDisposable
     }
 
     private void Advance(double seconds) => cluster.RunFor(TimeSpan.FromSeconds(seconds));
+
+    private sealed class TrackingSerializer : ISerializer<string>
+    {
+        public List<WeakReference> Arrays { get; } = [];
+
+        public void Serialize(string value, IBufferWriter<byte> writer) => throw new NotSupportedException();
+
+        public string Deserialize(ReadOnlyMemory<byte> bytes)
+        {
+            if (MemoryMarshal.TryGetArray(bytes, out var segment)) Arrays.Add(new(segment.Array));
+            return "";
+        }
+    }
 }

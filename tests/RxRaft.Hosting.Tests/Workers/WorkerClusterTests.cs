@@ -26,6 +26,24 @@ public sealed class WorkerClusterTests
         Assert.Equal((before, 4), (Read(test).Index, running.Count));
     }
 
+    [Fact]
+    public void Renewals_in_the_log_do_not_run_the_queries_of_observers()
+    {
+        using var test = new PartCluster(WorkerTests.AddNode, checksQueryKeys: false);
+        var client = test.Cluster.AddClient("a", WorkerTests.AddClient);
+        test.Use(client, (IRaftClient<WorkerTable, WorkerCommand, WorkerResult> own) => own.Observe(WorkersPart.Members, "g").Subscribe());
+        test.Use(client, (RaftWorkers workers) => workers.Join("g"));
+        test.Advance(0.8);
+        var (readsBefore, indexBefore) = (CountReads(), Read(test).Index);
+
+        test.Advance(4);
+
+        Assert.True(readsBefore > 0 && Read(test).Index > indexBefore);
+        Assert.Equal(readsBefore, CountReads());
+
+        long CountReads() => test.Cluster[test.Leader].Machines.GetQueryCounters().Sum(query => query.Counters.Evaluations);
+    }
+
     /// <remarks>etcd #9395.</remarks>
     [Fact]
     public void Join_and_renewals_do_not_wake_a_member_that_they_leave_as_it_is()

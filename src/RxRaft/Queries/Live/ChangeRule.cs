@@ -6,7 +6,6 @@ namespace RxRaft;
 internal abstract record ChangeRule
 {
     private static readonly object KeyOfAll = new();
-    private static readonly Func<object?, object?> GetKeyOfAll = _ => KeyOfAll;
 
     private ChangeRule() { }
 
@@ -23,7 +22,7 @@ internal abstract record ChangeRule
         new OfStates((before, after) => ChangeKey.From(getKeys((TState)before!, (TState)after!)));
 
     public static ChangeRule ForAllArguments<TCommand>() =>
-        ForCommands<TCommand, object?, object>((_, _) => [KeyOfAll]) with { GetKey = GetKeyOfAll };
+        ForCommands<TCommand, object?, object>((_, _) => [KeyOfAll]) with { GetKey = _ => KeyOfAll };
 
     public sealed record OfCommands(Type CommandType, Type ResultType, CommandKeys<object?, object?> GetKeys) : ChangeRule;
 

@@ -50,7 +50,7 @@ internal sealed class LiveQueries<TState, TCommand, TResult>
             .Subscribe(Distribute, EndQueries, () => EndQueries(reason: null));
     }
 
-    /// <summary>Lets all queries look at the latest state, and at their new observers.</summary>
+    /// <summary>Schedules an update of all queries, with the latest state and their queued subscriptions.</summary>
     public void Wake()
     {
         if (hasQueries) states.OnNext(services.Window.Current);

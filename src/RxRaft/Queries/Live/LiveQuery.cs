@@ -9,7 +9,8 @@ namespace RxRaft;
 
 /// <summary>The observers of one query, grouped by their arguments. It runs the query once for each group that may have changed.</summary>
 /// <remarks>
-/// It takes one state at a time, on its own scheduler, so a slow query delays no other. Other threads only tell it who comes and goes.
+/// It takes one state at a time, on its own scheduler, so a slow query delays no other. Other threads only queue subscriptions and
+/// their disposals.
 /// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "The subject holds no resources")]
 internal sealed class LiveQuery<TState, TCommand, TResult>

@@ -71,12 +71,7 @@ internal sealed class LiveResult<TState, TArgument, TResult>(RaftQuery<TState, T
         largeResult?.Target = result;
     }
 
-    private byte[] Serialize(TResult result)
-    {
-        var buffer = SerializationBuffer.Rent(MaxFrameBytes);
-        query.ResultSerializer.Serialize(result, buffer);
-        return buffer.Complete();
-    }
+    private byte[] Serialize(TResult result) => SerializationBuffer.Serialize(query.ResultSerializer, result, MaxFrameBytes);
 }
 
 /// <summary>The whole state, for observers in the process of the node. Its values have no bytes, and each counts as a change.</summary>
