@@ -11,7 +11,7 @@ using Microsoft.AspNetCore.Http;
 namespace RxRaft.AspNetCore;
 
 /// <summary>Handles the HTTP requests for the data of the application: its state, its parts and its settings.</summary>
-internal sealed class DataEndpoints(RaftOperations operations)
+internal sealed class DataEndpoints(RaftOperations operations, RaftSettings? settings)
 {
     private const int MaxRows = 10_000;
 
@@ -60,8 +60,8 @@ internal sealed class DataEndpoints(RaftOperations operations)
             .ToImmutableList();
         if (writes.IsEmpty) throw new BadHttpRequestException("The body changes nothing: name the keys in its member set");
 
-        return await ApplyAsync(new SettingsCommand.Change([.. ToSettings(body!.If)], writes, AuditLog.GetAuthor(request)), aborted)
-            .ConfigureAwait(false);
+        var change = new SettingsCommand.Change([.. ToSettings(body!.If)], writes, AuditLog.GetAuthor(request));
+        return await ApplyAsync(change, aborted).ConfigureAwait(false);
     }
 
     public Task<IResult> UndoSettings(string revision, HttpRequest request, CancellationToken aborted) =>
@@ -91,7 +91,7 @@ internal sealed class DataEndpoints(RaftOperations operations)
 
     private async Task<IResult> ApplyAsync(SettingsCommand command, CancellationToken aborted)
     {
-        await operations.ChangeSettingsAsync(command, aborted).ConfigureAwait(false);
+        await operations.ChangeSettingsAsync(settings, command, aborted).ConfigureAwait(false);
         return await new RaftEndpoints(operations).GetStatus(aborted).ConfigureAwait(false);
     }
 

@@ -77,7 +77,8 @@ public static class RaftEndpointRouteBuilderExtensions
         // No change is a POST, because a form on another site could send that with the cookies of an operator.
         var restricted = all.MapGroup("").AddEndpointFilter(PolicyFilter.Create(app.ServiceProvider, options.OperatorPolicy))
             .AddEndpointFilter(new AuditLog(app.ServiceProvider.GetRequiredService<ILoggerFactory>()));
-        MapData(new(operations), all, restricted, PolicyFilter.Create(app.ServiceProvider, options.PartsPolicy));
+        var data = new DataEndpoints(operations, app.ServiceProvider.GetService<RaftSettings>());
+        MapData(data, all, restricted, PolicyFilter.Create(app.ServiceProvider, options.PartsPolicy));
         restricted.MapPut("members/{id}", endpoints.AddMember).Accepts<AddMemberRequest>(isOptional: true, "application/json", "*/*")
             .Describe("AddRaftMember", "Adds a running node as a voter or learner, or changes its address.", 400, 409, 504);
         restricted.MapDelete("members/{id}", endpoints.RemoveMember)

@@ -11,31 +11,19 @@ public class RaftBuilder : RaftClusterBuilder
 {
     internal RaftBuilder(IServiceCollection services) : base(services) { }
 
+    /// <summary>The kinds of alarms that parts have added.</summary>
+    internal System.Collections.Generic.HashSet<AlarmKind> PartAlarms { get; } = [];
+
     /// <summary>Adds a service that runs only while this node is the leader.</summary>
     /// <typeparam name="T">
     /// Resolved anew for each run, in its own scope. Registered as scoped unless the application has registered it before.
     /// </typeparam>
-    /// <remarks>For a service that may run at any node, or in remote clients, use <see cref="AddSingletonService{T}"/>.</remarks>
+    /// <remarks>It stays with the leadership. For a service that should move when it fails, see the package RxRaft.Coordination.</remarks>
     public RaftBuilder AddLeaderService<[DynamicallyAccessedMembers(PublicConstructors)] T>()
         where T : class, ILeaderService
     {
         Services.TryAddScoped<T>();
         Services.AddHostedService<LeaderServiceHost<T>>();
-        return this;
-    }
-
-    /// <inheritdoc/>
-    public override RaftBuilder AddSingletonService<[DynamicallyAccessedMembers(PublicConstructors)] T>(string name)
-    {
-        base.AddSingletonService<T>(name);
-        return this;
-    }
-
-    /// <inheritdoc/>
-    public override RaftBuilder AddJob<[DynamicallyAccessedMembers(PublicConstructors)] T>(
-        string name, string cron, TimeZoneInfo? timeZone = null, TimeSpan? maxDuration = null)
-    {
-        base.AddJob<T>(name, cron, timeZone, maxDuration);
         return this;
     }
 
@@ -99,22 +87,6 @@ public sealed class RaftBuilder<TState, TCommand, TResult> : RaftBuilder
         [DynamicallyAccessedMembers(PublicConstructors)] T>() where T : class, ILeaderService
     {
         base.AddLeaderService<T>();
-        return this;
-    }
-
-    /// <inheritdoc/>
-    public override RaftBuilder<TState, TCommand, TResult> AddSingletonService<[DynamicallyAccessedMembers(PublicConstructors)] T>(
-        string name)
-    {
-        base.AddSingletonService<T>(name);
-        return this;
-    }
-
-    /// <inheritdoc/>
-    public override RaftBuilder<TState, TCommand, TResult> AddJob<[DynamicallyAccessedMembers(PublicConstructors)] T>(
-        string name, string cron, TimeZoneInfo? timeZone = null, TimeSpan? maxDuration = null)
-    {
-        base.AddJob<T>(name, cron, timeZone, maxDuration);
         return this;
     }
 

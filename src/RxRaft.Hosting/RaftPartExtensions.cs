@@ -26,7 +26,7 @@ public static class RaftPartExtensions
         return builder.AddPart(_ => part);
     }
 
-    /// <summary>Adds a part with the handlers of its outboxes.</summary>
+    /// <summary>Adds a part with the handlers of its outboxes, its alarms and its drain.</summary>
     /// <param name="builder">From <c>AddRaft</c>. A client needs no handlers.</param>
     /// <param name="part">Every node must add it.</param>
     /// <param name="configure">Called at once. It must add each outbox of the part's state.</param>
@@ -65,7 +65,7 @@ public static class RaftPartExtensions
             return builder;
         }
 
-        services.AddSingleton<RaftPart>(provider => RequireMonitor(GetPart(provider), provider));
+        services.AddSingleton<RaftPart>(provider => RequireServices(GetPart(provider), provider));
         services.AddSingleton(provider =>
             provider.GetRequiredService<RaftHost>().NodeStarted.Select(node => node.GetPart(GetPart(provider))));
         ClientRegistration.Add(services, provider => new HostedNodeClient<TState, TCommand, TResult>(
@@ -76,11 +76,9 @@ public static class RaftPartExtensions
             provider.GetRequiredService<RaftPart<TState, TCommand, TResult>>();
     }
 
-    /// <remarks>This also creates the monitor, before its node starts.</remarks>
-    private static RaftPart<TState, TCommand, TResult> RequireMonitor<TState, TCommand, TResult>(
+    private static RaftPart<TState, TCommand, TResult> RequireServices<TState, TCommand, TResult>(
         RaftPart<TState, TCommand, TResult> part, IServiceProvider services) =>
-        part.StateMachine is ILeaseStateMachine<TState, TCommand, TResult>
-        && services.GetService<LeaseMonitor<TState, TCommand, TResult>>() is null
-            ? throw new InvalidOperationException($"The leases of the part '{part.Name}' would never expire: add it with AddLeasePart")
+        (part.StateMachine as IHostedStateMachine)?.FindMissingService(services) is { } problem
+            ? throw new InvalidOperationException($"The part '{part.Name}' cannot be used: {problem}")
             : part;
 }

@@ -181,7 +181,8 @@ public static class RaftServiceCollectionExtensions
         return builder.Add(new HealthCheckRegistration("raft-live", Create, HealthStatus.Unhealthy, ["live"]));
 
         IHealthCheck Create(IServiceProvider provider) => new RaftLivenessCheck(
-            provider.GetService<RaftHost>(), provider.GetService<RaftWorkers>(), provider.GetServices<RegisteredClient>(), maxStoppingTime);
+            provider.GetService<RaftHost>(), provider.GetServices<StoppingWork>(), provider.GetServices<RegisteredClient>(),
+            maxStoppingTime);
     }
 
     private static Action<OptionsBuilder<RaftOptions>> ConfigureFrom(IConfiguration section)
@@ -257,8 +258,8 @@ public static class RaftServiceCollectionExtensions
         services.AddSingleton<RaftHost>();
         services.AddSingleton<HostedOperators>();
         services.AddSingleton<OperatorServingStarter>(provider => provider.GetRequiredService<HostedOperators>().Start);
-        services.AddSingleton(provider => new RaftOperations(
-            provider.GetRequiredService<RaftHost>(), provider.GetRequiredService<HostedOperators>(), provider.GetService<RaftSettings>()));
+        services.AddSingleton(provider =>
+            new RaftOperations(provider.GetRequiredService<RaftHost>(), provider.GetRequiredService<HostedOperators>()));
         services.AddHostedService(provider => provider.GetRequiredService<RaftHost>());
         services.AddSingleton(provider => provider.GetRequiredService<RaftHost>().Node);
         services.AddSingleton(provider => provider.GetRequiredService<RaftHost>().Resources.Transport as TcpTransport

@@ -16,7 +16,7 @@ public sealed class LayerTests
     /// <summary>The name for the files that are directly in the folder of the project.</summary>
     private const string TopLevel = "*.cs";
 
-    public static TheoryData<string> Projects => ["RxRaft.Core", "RxRaft", "RxRaft.Hosting", "RxRaft.Testing"];
+    public static TheoryData<string> Projects => ["RxRaft.Core", "RxRaft", "RxRaft.Hosting", "RxRaft.Coordination", "RxRaft.Testing"];
 
     [Theory, MemberData(nameof(Projects))]
     public void Page_gives_each_folder_one_layer(string project) =>

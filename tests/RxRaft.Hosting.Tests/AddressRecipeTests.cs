@@ -111,7 +111,7 @@ public sealed class AddressRecipeTests : IDisposable
 
         await hosts.AtLeader(leader => leader.Operators.TryRemoveMember(S3));
         await WaitUntil(() => hosts[S3].State is var state
-            && (state.Alarms.Exists(alarm => alarm.Kind is AlarmKind.IdentityRejected) || !state.IsVoter));
+            && (state.Alarms.Exists(alarm => alarm.Kind == AlarmKind.IdentityRejected) || !state.IsVoter));
         await hosts.AtLeader(leader => leader.Operators.TryAddMember(S3));
 
         await hosts.WaitForVoters(first);

@@ -134,12 +134,12 @@ public sealed class RaftHealthCheckTests
     }
 
     [Theory]
-    [InlineData(AlarmKind.ApplyStopped, false)]
-    [InlineData(AlarmKind.StateMachineStalled, false)]
-    [InlineData(AlarmKind.SnapshotFailed, true)]
-    [InlineData(AlarmKind.IdentityRejected, true)]
-    public void Only_alarms_about_a_blocked_state_machine_end_readiness(AlarmKind kind, bool mayServe) =>
-        Assert.Equal(mayServe, RaftHealthCheck.MayServe(CreateFollower() with { Alarms = Seq1(new Alarm(kind, "a")) }));
+    [InlineData(nameof(AlarmKind.ApplyStopped), false)]
+    [InlineData(nameof(AlarmKind.StateMachineStalled), false)]
+    [InlineData(nameof(AlarmKind.SnapshotFailed), true)]
+    [InlineData(nameof(AlarmKind.IdentityRejected), true)]
+    public void Only_alarms_about_a_blocked_state_machine_end_readiness(string kind, bool mayServe) =>
+        Assert.Equal(mayServe, RaftHealthCheck.MayServe(CreateFollower() with { Alarms = Seq1(new Alarm(new(kind), "a")) }));
 
     [Fact]
     public void Node_outside_its_configuration_is_not_ready() =>

@@ -138,7 +138,7 @@ public sealed class ShutdownTransferTests
             (2, new FollowerProgress.Replicate(new Round(9), new LogIndex(5), new LogIndex(6))),
             (3, new FollowerProgress.Replicate(new Round(9), new LogIndex(4), new LogIndex(5))),
             (4, new FollowerProgress.Replicate(new Round(9), new LogIndex(3), new LogIndex(4))));
-        return new(state.Self, () => state, transferLeadership, logger, TimeProvider.System);
+        return new(state.Self, () => state, waitUntil: (_, _) => Task.CompletedTask, transferLeadership, logger, TimeProvider.System);
     }
 
     /// <summary>Selects targets until there are no more.</summary>

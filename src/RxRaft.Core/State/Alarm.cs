@@ -6,16 +6,15 @@ namespace RxRaft;
 public sealed record Alarm(AlarmKind Kind, string Message)
 {
     /// <summary>Returns a text for clients and health checks. It leaves out messages that may quote the data of other clients.</summary>
-    internal string DescribeForClients() => $"Alarm {Kind}: "
-        + (Kind is AlarmKind.ApplyStopped or AlarmKind.StateMachineStalled or AlarmKind.TimerStuck or AlarmKind.OutboxStuck
-            or AlarmKind.UpgradeFailed
-            ? "the node's log names the cause"
-            : Message);
+    internal string DescribeForClients() => $"Alarm {Kind}: " + (MayQuoteData ? "the node's log names the cause" : Message);
+
+    private bool MayQuoteData => Kind == AlarmKind.ApplyStopped || Kind == AlarmKind.StateMachineStalled || Kind == AlarmKind.TimerStuck
+        || Kind == AlarmKind.OutboxStuck || Kind == AlarmKind.UpgradeFailed;
 }
 
-/// <summary>The kinds of <see cref="Alarm"/>.</summary>
-/// <remarks>The numbers are part of the journal format and must not change.</remarks>
-public enum AlarmKind
+/// <summary>The kind of an <see cref="Alarm"/>. A part can declare further kinds.</summary>
+/// <param name="Name">Identifies the kind in the status, in logs and in metrics. ASCII letters and digits, in PascalCase.</param>
+public sealed record AlarmKind(string Name)
 {
     /// <summary>
     /// Another node rejects this one. Its directory was wiped, restored or copied, or belongs to another cluster; or the node was
@@ -25,7 +24,7 @@ public enum AlarmKind
     /// Correct <c>Peers</c>, or mount the right disk. If the data is lost, start the node with an empty directory and run <c>rxraft
     /// replace</c>. If there are two clusters, first find out which one has your data: it may be that of the rejected node.
     /// </remarks>
-    IdentityRejected = 0,
+    public static readonly AlarmKind IdentityRejected = new(nameof(IdentityRejected));
 
     /// <summary>
     /// A snapshot did not fit on the disk, could not be serialized, was read back differently, had no memory for that check, has taken 10
@@ -35,7 +34,7 @@ public enum AlarmKind
     /// Free disk space, add memory, or correct the serializer for the property that the message names. The node tries again after 1 s,
     /// and doubles that delay up to a minute.
     /// </remarks>
-    SnapshotFailed = 1,
+    public static readonly AlarmKind SnapshotFailed = new(nameof(SnapshotFailed));
 
     /// <summary>This node and the named ones have different states after the same commands, so they answer reads differently.</summary>
     /// <remarks>
@@ -43,7 +42,7 @@ public enum AlarmKind
     /// leader, and run <c>rxraft snapshot</c> with its <c>--url</c>. Then replace the others like lost disks, one at a time. The alarm
     /// ends at the first check at which the nodes agree.
     /// </remarks>
-    StateDiverged = 5,
+    public static readonly AlarmKind StateDiverged = new(nameof(StateDiverged));
 
     /// <summary>
     /// The program is too old for the named entry or snapshot, cannot read it, has run out of memory, or has failed a check of its
@@ -54,11 +53,11 @@ public enum AlarmKind
     /// Restart the node with more memory, or with a program that is corrected as the message says. If the node also has the alarm
     /// <c>SnapshotDamaged</c>, both end with the repair.
     /// </remarks>
-    ApplyStopped = 6,
+    public static readonly AlarmKind ApplyStopped = new(nameof(ApplyStopped));
 
     /// <summary>The named command or read has not returned for 2 s.</summary>
     /// <remarks>Take a stack dump with <c>dotnet-stack report</c>, and then restart the node.</remarks>
-    StateMachineStalled = 7,
+    public static readonly AlarmKind StateMachineStalled = new(nameof(StateMachineStalled));
 
     /// <summary>
     /// The node has tried <c>UpgradeState</c> on its data, and that has thrown, or has not returned for a minute. No level rises, no new
@@ -68,15 +67,15 @@ public enum AlarmKind
     /// Roll back to the previous release, deploy a corrected one, or correct the data with commands. The node tries again when its data
     /// has changed, unless the call still hangs. The log names the state machine, the level and the exception.
     /// </remarks>
-    UpgradeFailed = 9,
+    public static readonly AlarmKind UpgradeFailed = new(nameof(UpgradeFailed));
 
     /// <summary>Free disk space is below the reserve, see <see cref="DiskSpace"/>. Ends when there is enough again.</summary>
     /// <remarks>Free some space or enlarge the disk. A leader hands over by itself, if another voter has space.</remarks>
-    LowDiskSpace = 10,
+    public static readonly AlarmKind LowDiskSpace = new(nameof(LowDiskSpace));
 
     /// <summary>The leader's snapshot did not fit on the disk. The node stays behind until it does.</summary>
     /// <remarks>Free some space or enlarge the disk.</remarks>
-    IncomingSnapshotDropped = 11,
+    public static readonly AlarmKind IncomingSnapshotDropped = new(nameof(IncomingSnapshotDropped));
 
     /// <summary>
     /// The leader's next timer is 5 s late, for example because its command fails, and the later ones wait behind it. Or a timer has set
@@ -86,24 +85,24 @@ public enum AlarmKind
     /// If the message names a command, remove that item with another command, or deploy a corrected program. Otherwise correct the clocks,
     /// or look for other alarms and for overload. The leader tries again at least every 10 s.
     /// </remarks>
-    TimerStuck = 12,
+    public static readonly AlarmKind TimerStuck = new(nameof(TimerStuck));
 
     /// <summary>
     /// This node's wall clock differs by more than 2 s from that of the majority, which is used instead, or no majority agrees.
     /// </summary>
     /// <remarks>Correct the clocks that the message names, for example with NTP.</remarks>
-    WallClockDisagrees = 13,
+    public static readonly AlarmKind WallClockDisagrees = new(nameof(WallClockDisagrees));
 
     /// <summary>An item of the leader's outbox has waited for longer than <c>OutboxOptions.AlarmAge</c>.</summary>
     /// <remarks>
     /// The message names the receiver, and why the item waits. Repair the receiver or the handler, or remove the item with a command. If
     /// a handler hangs, restart its node. If only this node cannot reach the receiver, run <c>rxraft transfer</c>.
     /// </remarks>
-    OutboxStuck = 14,
+    public static readonly AlarmKind OutboxStuck = new(nameof(OutboxStuck));
 
     /// <summary>The leader does not work on its outbox: the cluster was restored under another name, and waits for an operator.</summary>
     /// <remarks>Do nothing in a clone for tests. Otherwise run <c>rxraft start-outbox</c>.</remarks>
-    OutboxPaused = 15,
+    public static readonly AlarmKind OutboxPaused = new(nameof(OutboxPaused));
 
     /// <summary>
     /// The cluster was restored or recovered, and serves nothing until a majority of the node's peers has joined, or an operator confirms.
@@ -112,69 +111,67 @@ public enum AlarmKind
     /// Start the named nodes with empty directories. To serve without them, make sure that no other cluster serves this data, and run
     /// <c>rxraft confirm</c>.
     /// </remarks>
-    RestoreUnconfirmed = 16,
+    public static readonly AlarmKind RestoreUnconfirmed = new(nameof(RestoreUnconfirmed));
 
     /// <summary>New certificates cannot be used, so the node keeps the previous ones. A restart would lose those.</summary>
     /// <remarks>Correct the files as the message says, or put the previous ones back. The alarm ends about 2 s later.</remarks>
-    CertificateRefused = 20,
+    public static readonly AlarmKind CertificateRefused = new(nameof(CertificateRefused));
 
     /// <summary>
     /// The certificate of the node or of its authority is not valid now, or is in the last fifth of its lifetime and has at most 30 days
     /// left.
     /// </summary>
     /// <remarks>Renew the certificate, or correct the clock.</remarks>
-    CertificateExpiring = 21,
+    public static readonly AlarmKind CertificateExpiring = new(nameof(CertificateExpiring));
 
     /// <summary>The node has had no connection to another member for a minute, or has no address for it.</summary>
     /// <remarks>
     /// Start that member, or repair the network. <c>rxraft add ID ADDRESS</c> corrects its address. If it is gone for good, run <c>rxraft
     /// remove ID</c>.
     /// </remarks>
-    MemberUnreachable = 24,
+    public static readonly AlarmKind MemberUnreachable = new(nameof(MemberUnreachable));
 
     /// <summary>A node with <see cref="ProtocolOptions.LeaderPriority"/> 0 remains the leader, so leader work and outboxes wait.</summary>
     /// <remarks>
     /// Start or repair a voter with a higher priority. If an operator has chosen this leader, run <c>rxraft transfer</c>.
     /// </remarks>
-    NoLeaderWork = 25,
+    public static readonly AlarmKind NoLeaderWork = new(nameof(NoLeaderWork));
 
     /// <summary>Leader work has kept failing for 10 s, or still runs 10 s after its cancellation.</summary>
     /// <remarks>
     /// Remove the cause that the log names. A leader hands over by itself, if another voter can try the work. The alarm ends when a run
     /// has lasted 10 s longer than the last one that failed. Work that ignores its token needs a restart.
     /// </remarks>
-    LeaderWorkStuck = 26,
+    public static readonly AlarmKind LeaderWorkStuck = new(nameof(LeaderWorkStuck));
 
     /// <summary>Three of the last five writes, or answers of other nodes, took too long for the election timeout.</summary>
     /// <remarks>Repair the disk or the network, or restart all voters with the <c>MinElectionTimeout</c> that the message names.</remarks>
-    TimeoutsTooShort = 29,
+    public static readonly AlarmKind TimeoutsTooShort = new(nameof(TimeoutsTooShort));
 
     /// <summary>
     /// A write to this node's disk has not ended for five <c>MaxElectionTimeout</c> (10 s). Or this node leads a quorum that answers, but
     /// has stored nothing for that time.
     /// </summary>
     /// <remarks>Check the disks and the logs of the named nodes, and replace a broken disk.</remarks>
-    WritesStalled = 30,
+    public static readonly AlarmKind WritesStalled = new(nameof(WritesStalled));
 
     /// <summary>The file of the snapshot is damaged. The node replaces it by itself, from its memory or from the leader.</summary>
     /// <remarks>Check the disk. If the alarm stays, start any missing voters and run <c>rxraft transfer</c>.</remarks>
-    SnapshotDamaged = 31,
+    public static readonly AlarmKind SnapshotDamaged = new(nameof(SnapshotDamaged));
 
     /// <summary>A file of the log is damaged. The node still works from its memory, but could not start again.</summary>
     /// <remarks>Replace this node like one with a lost disk, before you restart any other.</remarks>
-    LogDamaged = 32,
+    public static readonly AlarmKind LogDamaged = new(nameof(LogDamaged));
 
-    /// <summary>The leader has seen for 30 s that partitions of the named group of workers have no owner, keep failing, or hang.</summary>
-    /// <remarks>
-    /// Start a worker, or remove the cause that the logs of the workers name. If work hangs, restart the named process, or end its lease
-    /// with <c>rxraft revoke</c>. A group whose last member has died is forgotten after an hour.
-    /// </remarks>
-    PartitionsUnserved = 40,
+    /// <summary>The kinds above, which every node can raise.</summary>
+    internal static readonly Seq<AlarmKind> BuiltIn = new[]
+    {
+        IdentityRejected, SnapshotFailed, StateDiverged, ApplyStopped, StateMachineStalled, UpgradeFailed, LowDiskSpace,
+        IncomingSnapshotDropped, TimerStuck, WallClockDisagrees, OutboxStuck, OutboxPaused, RestoreUnconfirmed, CertificateRefused,
+        CertificateExpiring, MemberUnreachable, NoLeaderWork, LeaderWorkStuck, TimeoutsTooShort, WritesStalled, SnapshotDamaged,
+        LogDamaged,
+    }.AsSeq();
 
-    /// <summary>The named job has not started within a minute of its time, or has not completed within its <c>maxDuration</c>.</summary>
-    /// <remarks>
-    /// Start a process that has the job, or remove the cause that its log names. If the run hangs, restart the named process. If you have
-    /// removed the job from your program, or want to give up this occurrence, run <c>rxraft forget-job</c>.
-    /// </remarks>
-    JobOverdue = 41,
+    /// <summary>Returns the name.</summary>
+    public override string ToString() => Name;
 }

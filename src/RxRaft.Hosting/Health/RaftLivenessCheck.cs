@@ -10,7 +10,7 @@ namespace RxRaft.Hosting;
 /// <remarks>A lost quorum or a command that hangs affects all nodes at once. Restarting all of them would only make that worse.</remarks>
 /// <param name="maxStoppingTime">How long work may ignore its cancellation; null for any time.</param>
 internal sealed class RaftLivenessCheck(
-    RaftHost? raft, RaftWorkers? workers, IEnumerable<RegisteredClient> clients, TimeSpan? maxStoppingTime) : IHealthCheck
+    RaftHost? raft, IEnumerable<StoppingWork> work, IEnumerable<RegisteredClient> clients, TimeSpan? maxStoppingTime) : IHealthCheck
 {
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
         Task.FromResult((FindStuckWork() ?? FindReplacedCluster()) is { } problem ? new(context.Registration.FailureStatus, problem)
@@ -32,7 +32,11 @@ internal sealed class RaftLivenessCheck(
 
     private string? FindStuckWork() =>
         maxStoppingTime is not { } limit ? null
-        : workers?.GetLongestStoppingTime() > limit ? $"Work on a partition still runs {limit} after its cancellation"
+        : work.Any(one => one.GetLongestTime() > limit) ? $"Work under a lease still runs {limit} after its cancellation"
         : raft?.Running?.Node.Runtime.LeaderWork.LongestStoppingTime > limit ? $"Leader work still runs {limit} after its cancellation"
         : null;
 }
+
+/// <summary>Work that a part runs in this process.</summary>
+/// <param name="GetLongestTime">Returns the longest time for which a run has ignored its cancellation; zero if none does.</param>
+internal sealed record StoppingWork(Func<TimeSpan> GetLongestTime);

@@ -1,5 +1,6 @@
 using System.Collections.Generic;
 using System.Diagnostics.Metrics;
+using System.Linq;
 using System.Threading.Tasks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -9,7 +10,7 @@ namespace RxRaft.Hosting;
 /// <summary>Opens the storage, the journal and the transport of a node, and starts the node.</summary>
 internal sealed class NodeFactory(
     INodeEnvironment environment, IMeterFactory meterFactory, ILoggerFactory loggerFactory, HostName host, NodeHistory history,
-    HostedOutboxes outboxes, IEnumerable<HandledOutbox> handled, IHostEnvironment? hostEnvironment = null)
+    HostedOutboxes outboxes, IEnumerable<HandledOutbox> handled, IEnumerable<PartAlarm> alarms, IHostEnvironment? hostEnvironment = null)
 {
     /// <summary>Starts a node. If anything fails, everything that was opened is closed again.</summary>
     /// <param name="stopNode">Stops the node when the application disposes it.</param>
@@ -39,7 +40,7 @@ internal sealed class NodeFactory(
         {
             var metrics    = new RaftMetrics(
                 meterFactory, resolved, () => node is { Completion.IsCompleted: false } ? node.State : null, resources.Transport,
-                outboxes.Measure, () => node!.Machines.GetQueryCounters());
+                outboxes.Measure, () => node!.Machines.GetQueryCounters(), alarms.Select(alarm => alarm.Kind));
             var storage    = new InstrumentedStorage(resources.Storage, metrics.StorageWriteDuration, environment.Time, history);
             var telemetry  = new NodeTelemetry(eventLogger, metrics, history, environment.Time);
             var hooks      = new HostHooks(telemetry, stopNode)
@@ -64,6 +65,7 @@ internal sealed class NodeFactory(
                 Host                          = hooks,
             });
             outboxes.Start(node, options, environment.Time);
+            foreach (var alarm in alarms) alarm.Start(node);
             return new(node, resources, storage, telemetry, log);
         }
         catch (Exception)

@@ -166,7 +166,8 @@ internal sealed class RaftHost(
 
         await Task.WhenAll(leaderServiceStops.Select(stop => stop(cancellationToken))).ConfigureAwait(false);
 
-        var transfer = new ShutdownTransfer(node.Id, () => node.State, node.Operators.TryTransferLeadership, logger, Time);
+        var transfer = new ShutdownTransfer(
+            node.Id, () => node.State, node.WaitUntilAsync, node.Operators.TryTransferLeadership, logger, Time);
         await transfer.TransferAsync(options.Value.LeadershipTransferTimeout, cancellationToken).ConfigureAwait(false);
         _ = transfer.RepeatWhileLeaderAsync(options.Value.LeadershipTransferTimeout, stopped.Task);
     }

@@ -11,20 +11,19 @@ namespace RxRaft.Hosting;
 /// </summary>
 /// <param name="self">The node that stops.</param>
 /// <param name="getState">Returns the current state of the node.</param>
+/// <param name="waitUntil">See <see cref="NodeWaits.WaitUntilAsync"/>.</param>
 /// <param name="transferLeadership">Transfers leadership to a node.</param>
 internal sealed class ShutdownTransfer(
-    NodeId self, Func<NodeState> getState, Func<NodeId, CancellationToken, Task<RequestOutcome>> transferLeadership,
-    ILogger logger, TimeProvider time)
+    NodeId self, Func<NodeState> getState, Func<Func<NodeState, bool>, CancellationToken, Task> waitUntil,
+    Func<NodeId, CancellationToken, Task<RequestOutcome>> transferLeadership, ILogger logger, TimeProvider time)
 {
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
-
     /// <summary>
     /// Tries one voter after the other, the best first, until a transfer succeeds, no voter is left or the time is over.
     /// </summary>
     public async Task TransferAsync(TimeSpan maxDuration, CancellationToken cancellationToken)
     {
         using var timeout = new LinkedTimeout(maxDuration, time, cancellationToken);
-        await WaitForPendingTransferAsync(timeout.Token).ConfigureAwait(false);
+        if (IsTransferring(getState())) await waitUntil(state => !IsTransferring(state), timeout.Token).ConfigureAwait(false);
         for (var tried = NodeSet.Empty; SelectTarget(getState(), tried).Case is NodeId target; tried = tried.TryAdd(target))
             if (await TryTransferToAsync(target, timeout.Token).ConfigureAwait(false)) return;
     }
@@ -70,14 +69,8 @@ internal sealed class ShutdownTransfer(
         && leader.Health.Find(voter).ForAll(health => state.Now - health.LastAnswer < 3 * state.Options.HeartbeatInterval);
 
     /// <summary>The leader may have begun a transfer by itself. It rejects others until that one has ended.</summary>
-    private async Task WaitForPendingTransferAsync(CancellationToken cancellationToken)
-    {
-        while (IsTransferring(getState()) && !cancellationToken.IsCancellationRequested)
-            await Task.Delay(PollInterval, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-
-        static bool IsTransferring(NodeState state) =>
-            state.Role is Role.Leader { Requests.Transfer.IsSome: true } || state.ForwardedRequests.UnresolvedTransfer.IsSome;
-    }
+    private static bool IsTransferring(NodeState state) =>
+        state.Role is Role.Leader { Requests.Transfer.IsSome: true } || state.ForwardedRequests.UnresolvedTransfer.IsSome;
 
     private static string DescribeFailure(RequestOutcome outcome) => outcome switch
     {

@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
@@ -5,7 +6,8 @@ namespace RxRaft.Hosting;
 
 /// <summary>Answers the requests of operators at the node of a host, also those that other nodes pass on.</summary>
 internal sealed class HostedOperators(
-    IOptions<RaftOptions> options, NodeHistory history, INodeEnvironment environment, ILoggerFactory loggerFactory)
+    IOptions<RaftOptions> options, NodeHistory history, INodeEnvironment environment, IEnumerable<NodeDrain> drains,
+    ILoggerFactory loggerFactory)
 {
     private OperatorRequestHandler? handler;
 
@@ -16,7 +18,7 @@ internal sealed class HostedOperators(
     public void Start(RunningNode running)
     {
         var logger = loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory);
-        handler = new(running.Node, new(running, options.Value, history, environment.Time), environment.Time, logger);
+        handler = new(running.Node, new(running, options.Value, history, environment.Time), drains, environment.Time, logger);
         running.Resources.Peers.Serve(handler.ReplyAsync);
     }
 }

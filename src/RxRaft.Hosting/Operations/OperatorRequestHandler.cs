@@ -1,3 +1,5 @@
+using System.Collections.Generic;
+using System.Linq;
 using System.Text.Json;
 using System.Threading;
 using System.Threading.Tasks;
@@ -6,7 +8,8 @@ using Microsoft.Extensions.Logging;
 namespace RxRaft.Hosting;
 
 /// <summary>Executes the requests of operators at this node. The member that received a request has authorized it.</summary>
-internal sealed class OperatorRequestHandler(RaftNode node, StatusCollector status, TimeProvider time, ILogger logger)
+internal sealed class OperatorRequestHandler(
+    RaftNode node, StatusCollector status, IEnumerable<NodeDrain> drains, TimeProvider time, ILogger logger)
 {
     public RaftNode Node => node;
 
@@ -66,7 +69,7 @@ internal sealed class OperatorRequestHandler(RaftNode node, StatusCollector stat
             case OperatorRequest.Remove or OperatorRequest.Transfer when node.Operators.RejectIfUnknown(target) is { } unknown:
                 return ToReply(unknown);
             case OperatorRequest.Remove:
-                await NodeDrain.RunAsync(node, target, time).ConfigureAwait(false);
+                await Task.WhenAll(drains.Select(drain => drain.RunAsync(node, target, time))).ConfigureAwait(false);
                 return await ChangeAsync(new MembershipChange.Remove(target)).ConfigureAwait(false);
             case OperatorRequest.Transfer:
                 return await TransferAsync(target).ConfigureAwait(false);

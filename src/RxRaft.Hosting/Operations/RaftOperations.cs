@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Collections.Generic;
-using System.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 
@@ -13,18 +12,15 @@ namespace RxRaft.Hosting;
 /// </remarks>
 public sealed class RaftOperations
 {
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
-
     private readonly RaftHost host;
     private readonly HostedOperators operators;
-    private readonly RaftSettings? changes;
 
-    internal RaftOperations(RaftHost host, HostedOperators operators, RaftSettings? settings) =>
-        (this.host, this.operators, changes) = (host, operators, settings);
+    internal RaftOperations(RaftHost host, HostedOperators operators) => (this.host, this.operators) = (host, operators);
 
     private OperatorRequestHandler Handler => operators.Handler;
 
-    private RaftNode Node => Handler.Node is { Completion.IsCompleted: false } node
+    /// <exception cref="RaftRequestException">The node does not run.</exception>
+    internal RaftNode Node => Handler.Node is { Completion.IsCompleted: false } node
         ? node
         : throw new RaftRequestException(RequestFailure.Unavailable, $"{host.Node.Id} has stopped: try another node");
 
@@ -69,7 +65,7 @@ public sealed class RaftOperations
         ExecuteAtLeaderAsync(new(OperatorRequest.AddLearner, id.Value, address), cancellationToken);
 
     /// <summary>Removes a member, which may be dead or the leader (§4.2.2). Succeeds if it was removed before.</summary>
-    /// <remarks>Workers in its process first get up to 3 s to hand their partitions over.</remarks>
+    /// <remarks>Parts that have a drain first get up to 3 s to move work away from it.</remarks>
     /// <exception cref="RaftRequestException">The request has failed.</exception>
     public Task RemoveMemberAsync(NodeId id, CancellationToken cancellationToken = default) =>
         ExecuteAtLeaderAsync(new(OperatorRequest.Remove, id.Value), cancellationToken);
@@ -134,43 +130,18 @@ public sealed class RaftOperations
     public async Task BootstrapAsync(CancellationToken cancellationToken = default) =>
         await Node.BootstrapAsync(cancellationToken).ConfigureAwait(false);
 
-    /// <summary>Ends the lease of a lock or of a worker, such as one that hangs. <c>rxraft parts</c> shows the ids.</summary>
-    /// <param name="part">The name of its part, such as <c>locks</c> or <c>workers</c>.</param>
-    /// <param name="lease">Its id.</param>
+    /// <summary>Proposes an operator's command to a part. A part offers its operations as extension methods that call this.</summary>
+    /// <param name="part">This node must have it.</param>
+    /// <param name="command">It is applied at most once, and only after this node has confirmed that it is current.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
-    /// <exception cref="RaftRequestException">The request has failed, or there is no such lease.</exception>
-    /// <remarks>
-    /// The holder loses it at its next renewal. The next holder starts only when the old one has released it, or when it has expired, so
-    /// at most about one lifetime after this returns. Work that ignores its token is then kept out only by the fencing token.
-    /// </remarks>
-    public async Task RevokeLeaseAsync(string part, LeaseId lease, CancellationToken cancellationToken = default)
+    /// <exception cref="RaftRequestException">
+    /// The request has failed. Only with <see cref="RequestFailure.Unknown"/> may the command have been applied.
+    /// </exception>
+    public Task<TResult> ProposeAsync<TState, TCommand, TResult>(
+        RaftPart<TState, TCommand, TResult> part, TCommand command, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(part);
-        var name = Handshake.SanitizeForLog(part);
-        var revoke = Node.Runtime.Options.Parts.FirstOrDefault(one => one.Name == part)?.Accept(new LeaseRevoker(Node, lease))
-            ?? throw new RaftRequestException(
-                RequestFailure.Rejected, $"{Node.Id} has no part '{name}' with leases: name one such as locks or workers");
-        var result = await ProposeAsync(revoke, "Look at the parts", cancellationToken).ConfigureAwait(false);
-        if (!result.Refused.IsEmpty)
-            throw new RaftRequestException(
-                RequestFailure.Rejected, $"The part '{name}' has no lease {lease}: it may have ended, so look at the parts again");
-    }
-
-    /// <summary>Removes what the cluster remembers of a job: its last run, an occurrence that is due, and its alarm.</summary>
-    /// <param name="name">As it was passed to <c>AddJob</c>.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <exception cref="RaftRequestException">The request has failed, or there is no such job.</exception>
-    /// <remarks>It cancels a running attempt. A process that still has the job adds it again, for the next occurrence.</remarks>
-    public async Task ForgetJobAsync(string name, CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(name);
-        if (Node.FindPart(WorkersPart.Instance.Name) is not RaftNode<WorkerTable, WorkerCommand, WorkerResult> workers)
-            throw new RaftRequestException(RequestFailure.Rejected, $"{Node.Id} has no jobs, because it does not call AddWorkers");
-
-        var command = new WorkerCommand.ForgetJob(JobState.GroupPrefix + name);
-        var result = await ProposeAsync(token => workers.ProposeAsync(command, token), "Look at the parts", cancellationToken)
-            .ConfigureAwait(false);
-        if (result.Problem.Case is string problem) throw new RaftRequestException(RequestFailure.Rejected, problem);
+        return ChangeAsync(token => GetPart(part).ProposeAsync(command, token), "Look at the parts", cancellationToken);
     }
 
     /// <summary>Describes the current states of the parts.</summary>
@@ -190,24 +161,8 @@ public sealed class RaftOperations
             ?? throw new RaftRequestException(RequestFailure.Rejected, $"{Node.Id} has no main state machine: name a part");
     }
 
-    internal async Task<SettingsState> ReadSettingsAsync(CancellationToken cancellationToken)
-    {
-        var settings = GetSettings();
-        await WaitUntilCurrentAsync(cancellationToken).ConfigureAwait(false);
-        return settings.LatestState.State;
-    }
-
-    internal async Task ChangeSettingsAsync(SettingsCommand command, CancellationToken cancellationToken)
-    {
-        var settings = changes ?? throw CreateMissingSettings();
-        var change = ProposeAsync(token => settings.CheckAndProposeAsync(command, token), "Read the settings", cancellationToken);
-        var (outcome, reason) = await change.ConfigureAwait(false);
-        if (outcome == SettingsOutcome.Invalid) throw new RaftRequestException(RejectionCause.InvalidValue, reason);
-        if (outcome == SettingsOutcome.ConditionFailed) throw new RaftRequestException(RejectionCause.ConditionFailed, reason);
-    }
-
     /// <param name="advice">What to do if the outcome is unknown.</param>
-    private async Task<T> ProposeAsync<T>(Func<CancellationToken, Task<T>> propose, string advice, CancellationToken cancellationToken)
+    internal async Task<T> ChangeAsync<T>(Func<CancellationToken, Task<T>> propose, string advice, CancellationToken cancellationToken)
     {
         await WaitUntilCurrentAsync(cancellationToken).ConfigureAwait(false);       // a failure here has certainly changed nothing
         try
@@ -220,14 +175,7 @@ public sealed class RaftOperations
         }
     }
 
-    private RaftNode<SettingsState, SettingsCommand, SettingsResult> GetSettings() =>
-        Node.FindPart(SettingsPart.Name) as RaftNode<SettingsState, SettingsCommand, SettingsResult>
-        ?? throw CreateMissingSettings();
-
-    private RaftRequestException CreateMissingSettings() =>
-        new(RequestFailure.Rejected, $"{Node.Id} has no settings: call AddSettings at every node");
-
-    private async Task WaitUntilCurrentAsync(CancellationToken cancellationToken)
+    internal async Task WaitUntilCurrentAsync(CancellationToken cancellationToken)
     {
         var requests = Node.Runtime.Clients;
         try
@@ -241,21 +189,31 @@ public sealed class RaftOperations
         }
     }
 
+    private RaftNode<TState, TCommand, TResult> GetPart<TState, TCommand, TResult>(RaftPart<TState, TCommand, TResult> part) =>
+        Node.FindPart(part.Name) as RaftNode<TState, TCommand, TResult>
+        ?? throw new RaftRequestException(RequestFailure.Rejected, $"{Node.Id} has no part '{part.Name}': add it at every node");
+
     private async Task ExecuteAtLeaderAsync(OperatorRequest request, CancellationToken cancellationToken)
     {
         if (request.Node == 0) throw new RaftRequestException(RejectionCause.InvalidValue, "The id is 0: ids of nodes start at 1");
         if (request.Address is { } address) request = request with { Address = NormalizeAddress(address) };
 
-        var (start, maxWait) = (host.Time.GetTimestamp(), 2 * Node.State.Options.MaxElectionTimeout);
-        var reply = await TryAtLeaderAsync(request, cancellationToken).ConfigureAwait(false);
-        while (reply.Failure == RequestFailure.Unavailable && host.Time.GetElapsedTime(start) < maxWait)
+        var (start, options) = (host.Time.GetTimestamp(), Node.State.Options);
+        var (tried, reply) = (Node.State, await TryAtLeaderAsync(request, cancellationToken).ConfigureAwait(false));
+        while (reply.Failure == RequestFailure.Unavailable && host.Time.GetElapsedTime(start) < 2 * options.MaxElectionTimeout)
         {
-            await Task.Delay(PollInterval, host.Time, cancellationToken).ConfigureAwait(false);
-            reply = await TryAtLeaderAsync(request, cancellationToken).ConfigureAwait(false);
+            // Some obstacles end without a change at this node, such as a missing connection.
+            using var backoff = new LinkedTimeout(options.HeartbeatInterval, host.Time, cancellationToken);
+            await host.Node.WaitUntilAsync(state => HasProgressed(tried, state), backoff.Token).ConfigureAwait(false);
+            (tried, reply) = (Node.State, await TryAtLeaderAsync(request, cancellationToken).ConfigureAwait(false));
         }
 
         reply.ThrowIfFailed();
     }
+
+    private static bool HasProgressed(NodeState before, NodeState after) =>
+        !after.LeaderId.IsSameAs(before.LeaderId)
+        || (before.CommitIndex < before.Log.ConfigurationIndex && after.CommitIndex > before.CommitIndex);
 
     private string NormalizeAddress(string address)
     {
@@ -291,8 +249,8 @@ public sealed class RaftOperations
         var electionTimeout = state.WriteRoundTimeout;
         using var timeout = new LinkedTimeout(25 * electionTimeout + host.DrainTimeout, host.Time, cancellationToken);
         var reply = request.SendAsync(host.Resources.Peers, leader, timeout.Token);
-        while (!reply.IsCompleted && host.Node.State.LeaderId.Is(leader) && !host.Node.Completion.IsCompleted)
-            await Task.WhenAny(reply, Task.Delay(PollInterval, host.Time, CancellationToken.None)).ConfigureAwait(false);
+        using var answered = new CancellationTokenSource();
+        await Task.WhenAny(reply, host.Node.WaitUntilAsync(latest => !latest.LeaderId.Is(leader), answered.Token)).ConfigureAwait(false);
 
         timeout.CancelAfter(2 * electionTimeout);
         try
@@ -303,6 +261,10 @@ public sealed class RaftOperations
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             return OperatorReply.CreateUnknown($"The leader {leader} did not answer");
+        }
+        finally
+        {
+            answered.Cancel();
         }
     }
 }

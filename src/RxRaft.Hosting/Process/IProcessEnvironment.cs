@@ -7,7 +7,7 @@ internal interface IProcessEnvironment
 {
     INetwork Network { get; }
 
-    /// <inheritdoc cref="LeaseKeeper.Process"/>
+    /// <summary>The host, the program and the process id, as in <c>web-1/Shop/4711</c>.</summary>
     string ProcessName { get; }
 
     /// <summary>The clock for timeouts. It is not that of the application, which may be a fake.</summary>

@@ -19,8 +19,10 @@ public sealed class ReferenceTests
     }
 
     [Fact]
-    public void Alarms_are_those_of_the_code() =>
-        AssertPage("alarms", Enum.GetNames<AlarmKind>().Order(StringComparer.Ordinal).SelectMany(DescribeAlarm));
+    public void Alarms_are_those_of_the_code() => AssertPage(
+        "alarms",
+        typeof(AlarmKind).GetFields().Concat(typeof(WorkerAlarms).GetFields())
+            .OrderBy(kind => kind.Name, StringComparer.Ordinal).SelectMany(DescribeAlarm));
 
     [Fact]
     public async Task Metrics_are_those_of_a_running_node()
@@ -75,9 +77,9 @@ public sealed class ReferenceTests
     private static bool IsSection(PropertyInfo option) =>
         option.PropertyType.IsClass && option.PropertyType.Namespace!.StartsWith("RxRaft", StringComparison.Ordinal);
 
-    private static string[] DescribeAlarm(string name)
+    private static string[] DescribeAlarm(FieldInfo kind)
     {
-        var kind = typeof(AlarmKind).GetField(name)!;
+        var name = kind.Name;
         var remedy = Docstrings.Read(kind, "remarks");
         Assert.True(remedy != "", $"The remarks of AlarmKind.{name} must say what to do");
         var links = from page in Page.All

@@ -23,7 +23,7 @@ public sealed class JobTests : IDisposable
 
     private SimulatedClient Owner => clients[starts[^1].Process];
 
-    private string Alarm => Cluster[fleet.Leader].Status.Alarms.SingleOrDefault(one => one.Kind == AlarmKind.JobOverdue)?.Message ?? "";
+    private string Alarm => Cluster[fleet.Leader].Status.Alarms.SingleOrDefault(one => one.Kind == WorkerAlarms.JobOverdue)?.Message ?? "";
 
     public void Dispose() => fleet.Dispose();
 

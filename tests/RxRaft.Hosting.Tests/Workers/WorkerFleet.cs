@@ -45,7 +45,7 @@ internal sealed class WorkerFleet : IDisposable
 
     public NodeId Follower => Cluster.RunningNodes.First(node => node != Leader);
 
-    public string Alarm => Cluster[Leader].Status.Alarms.SingleOrDefault(one => one.Kind == AlarmKind.PartitionsUnserved)?.Message ?? "";
+    public string Alarm => Cluster[Leader].Status.Alarms.SingleOrDefault(one => one.Kind == WorkerAlarms.PartitionsUnserved)?.Message ?? "";
 
     /// <summary>Such as <c>a6 b6</c>.</summary>
     public string Shares => string.Join(' ', Running.CountBy(run => run.Worker).Select(share => $"{share.Key}{share.Value}").Order());

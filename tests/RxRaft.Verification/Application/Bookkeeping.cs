@@ -46,7 +46,7 @@ internal sealed class Bookkeeping(Shop shop)
                 Shop.RecoveryLimit + TimeSpan.FromSeconds(runSeconds))
             .HoldsOrIsReported("a service that does not run is reported", () => Store.IsServed(Sweeper) || Store.HangsUnnoticed(Sweeper),
                 Sweeper);
-        shop.ExpectAlarm(AlarmKind.JobOverdue, "a job that does not complete", IsAlarmDue, promptSeconds: 75);
+        shop.ExpectAlarm(WorkerAlarms.JobOverdue, "a job that does not complete", IsAlarmDue, promptSeconds: 75);
     }
 
     private bool IsAlarmDue() => IsLate && latest?.DataLosses == shop.DataLossCount && !WasWallClockWrong;

@@ -65,7 +65,7 @@ internal sealed class Exports(Swarm swarm)
     {
         CanLast = true,
         Weight = 8,
-        Alarms = [AlarmKind.LeaderWorkStuck, AlarmKind.PartitionsUnserved, AlarmKind.JobOverdue],
+        Alarms = [AlarmKind.LeaderWorkStuck, WorkerAlarms.PartitionsUnserved, WorkerAlarms.JobOverdue],
     };
 
     private async Task CallPartnerAsync(SwarmProcess process, TimeProvider time, CancellationToken stop)

@@ -75,7 +75,7 @@ internal sealed class Indexers
             .Eventually("PartitionsUnserved ends with its cause", () => !HasNeedlessAlarm(), TimeSpan.FromSeconds(150));
         shop.ExpectSteady("partitions stay served", () => !Neglected.Any(), forSeconds: 8, withinSeconds: 120);
         shop.ExpectPromptly("partitions pass on", () => !Unserved.Any() || shop.MayDelayLeases() || !HasHealthyMember(), seconds: 18);
-        shop.ExpectAlarm(AlarmKind.PartitionsUnserved, "work that fails or is stuck", IsAlarmDue, promptSeconds: 58);
+        shop.ExpectAlarm(WorkerAlarms.PartitionsUnserved, "work that fails or is stuck", IsAlarmDue, promptSeconds: 58);
         shop.ExpectCheck("raft-workers", process => HasUnhealthyMember(process) ? false : null, withinSeconds: 16);
         shop.ExpectProgress("members see each other", members, job => !HasFaults() && !SeesAllMembers(job));
         shop.ExpectProgress("healthy members join again", members, job => seenMembers.ContainsKey(job) && !SeesItself(job));
@@ -90,7 +90,7 @@ internal sealed class Indexers
     private bool IsAlarmDue() => HasHealthyMember() && Unserved.Any(partition => !Store.HangsUnnoticed(partition));
 
     private bool HasNeedlessAlarm() => !Unserved.Any() && !Overdue.Any() && shop.Swarm.Processes
-        .Any(node => node.IsHealthy && node.Alarms.Any(alarm => alarm.Kind == AlarmKind.PartitionsUnserved));
+        .Any(node => node.IsHealthy && node.Alarms.Any(alarm => alarm.Kind == WorkerAlarms.PartitionsUnserved));
 
     private bool HasUnhealthyMember(SwarmProcess process) => members.Any(job => job.Process == process) && !shop.IsIdle
         && (shop.IsCutOff(process) || Overdue.Any(work => work.Job.Process == process) || FailsAlone(process));

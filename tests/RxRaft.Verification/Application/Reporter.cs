@@ -21,9 +21,9 @@ internal sealed class Reporter(Shop shop)
     private void AddRules()
     {
         shop.Register((_, raft) => raft.AddWorkers());
-        shop.RepairProcessesAt(AlarmKind.PartitionsUnserved);
+        shop.RepairProcessesAt(WorkerAlarms.PartitionsUnserved);
         shop.ExpectProgress("a single worker works", shop.AddJob(process => process == Client, JoinAsync), job => job.HasWaitedFor(3));
-        shop.ExpectAlarm(AlarmKind.PartitionsUnserved, "the death of the last worker", HasDied, promptSeconds: 52);
+        shop.ExpectAlarm(WorkerAlarms.PartitionsUnserved, "the death of the last worker", HasDied, promptSeconds: 52);
     }
 
     private bool HasDied() => latest is { IsStopping: false, ServedAt.Ticks: > 0 } && dataLossesAtWork == shop.DataLossCount

@@ -2,6 +2,7 @@ using System.Collections.Generic;
 using System.Linq;
 using System.Threading;
 using System.Threading.Tasks;
+using RxRaft.Hosting;
 
 namespace RxRaft.Verification.Application;
 
@@ -134,7 +135,7 @@ internal sealed class Store(Shop shop)
     })
     {
         CanLast = true,
-        Alarms = [AlarmKind.LeaderWorkStuck, AlarmKind.PartitionsUnserved, AlarmKind.JobOverdue],
+        Alarms = [AlarmKind.LeaderWorkStuck, WorkerAlarms.PartitionsUnserved, WorkerAlarms.JobOverdue],
     };
 
     /// <summary>Work that ignores its token may overlap with the next, but only after that token was cancelled.</summary>

@@ -37,7 +37,7 @@ internal sealed class SystemReport
     public void Write(TextWriter output)
     {
         WriteTable("Faults", faults.CountBy(name => name).Select(fault => (fault.Key, fault.Value)));
-        WriteTable("Alarms", Enum.GetValues<AlarmKind>().Select(kind => ($"{kind}", alarms.Count(raised => raised == kind))));
+        WriteTable("Alarms", KnownAlarms.All.Select(kind => ($"{kind}", alarms.Count(raised => raised == kind))));
         WriteTable("Failures by kind", failures.GroupBy(failure => failure.Kind, failure => failure.Seed)
             .Select(seeds => ($"{seeds.Key} (first seeds: {string.Join(", ", seeds.Order().Take(3))})", seeds.Count())));
 

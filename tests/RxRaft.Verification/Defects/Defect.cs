@@ -25,7 +25,7 @@ internal sealed record Defect(
     public bool IsInSimulator => Project is "src/RxRaft.Testing" or "src/RxRaft.Hosting.Testing";
 
     public bool IsInParts =>
-        File.Split('/') is [_, "RxRaft.DistributedLock", ..] or [_, _, "Leases" or "Work" or "Workers" or "Settings", ..];
+        File.Split('/') is [_, "RxRaft.DistributedLock" or "RxRaft.Coordination", ..] or [_, _, "Work", ..];
 
     /// <summary>The folder of the library with the defect, such as <c>src/RxRaft.Core</c>.</summary>
     public string Project => string.Join('/', File.Split('/').Take(2));

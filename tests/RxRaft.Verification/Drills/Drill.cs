@@ -47,7 +47,7 @@ internal abstract class Drill : LedgerScenario
             Clients.Abort();
         }
 
-        var unexpected = string.Join('|', Enum.GetValues<AlarmKind>().Except(expectedAlarms).Except(AlarmsOfLoad));
+        var unexpected = string.Join('|', KnownAlarms.All.Except(expectedAlarms).Except(AlarmsOfLoad));
         var log = Site.AllNodes.SelectMany(node => node.Log);
         if (log.FirstOrDefault(line => Regex.IsMatch(line, $"crit:|Alarm ({unexpected}):|call ServeClients")) is { } problem)
             throw new DeployException($"A node has logged a problem that no step explains: {problem}");

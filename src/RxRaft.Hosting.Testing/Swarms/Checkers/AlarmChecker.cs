@@ -1,3 +1,4 @@
+using RxRaft.Hosting;
 using RxRaft.Protocol;
 
 namespace RxRaft.Testing;
@@ -7,7 +8,7 @@ namespace RxRaft.Testing;
 internal sealed class AlarmChecker(Site site)
 {
     private static readonly TimeSpan SampleInterval = TimeSpan.FromSeconds(1), UnreachableTime = TimeSpan.FromMinutes(1);
-    private static readonly AlarmKind[] Kinds = Enum.GetValues<AlarmKind>();
+    private static readonly AlarmKind[] Kinds = [.. AlarmKind.BuiltIn, WorkerAlarms.PartitionsUnserved, WorkerAlarms.JobOverdue];
 
     /// <summary>The number of samples in a row in which an alarm was wrong. A pause of the process does not count.</summary>
     private readonly Dictionary<(SwarmProcess Node, int Start, AlarmKind Kind, bool IsRaised), int> mistakes = [];
@@ -39,34 +40,36 @@ internal sealed class AlarmChecker(Site site)
     private bool WasPaused(SwarmProcess node) => site.Incidents.Exists(incident =>
         incident.Target == node && (incident.Fault == Faults.Pause || incident.Fault == Faults.Suspend));
 
-    private bool IsDue(AlarmKind kind, SwarmProcess node, NodeState state) => kind switch
+    private bool IsDue(AlarmKind kind, SwarmProcess node, NodeState state) => kind.Name switch
     {
-        AlarmKind.LowDiskSpace => node.Storage.Space.Value >= DiskSpace.Low,
-        AlarmKind.SnapshotFailed => node.Storage is { HasRefusedSnapshot: true, Space.Value: DiskSpace.Exhausted },
-        AlarmKind.SnapshotDamaged => node.Storage is { HasFoundDamagedSnapshot: true, ExtraLatency.Ticks: 0 },
-        AlarmKind.WritesStalled => node.Storage.CurrentWriteDuration > state.StorageStallTimeout / 2,
-        AlarmKind.TimeoutsTooShort => node.Storage.SlowWriteCount >= 5 && state.Options.MinElectionTimeout <= TimeSpan.FromSeconds(2),
-        AlarmKind.StateMachineStalled => node.Has(Faults.StalledApply) && state.LastApplied < state.CommitIndex
+        nameof(AlarmKind.LowDiskSpace) => node.Storage.Space.Value >= DiskSpace.Low,
+        nameof(AlarmKind.SnapshotFailed) => node.Storage is { HasRefusedSnapshot: true, Space.Value: DiskSpace.Exhausted },
+        nameof(AlarmKind.SnapshotDamaged) => node.Storage is { HasFoundDamagedSnapshot: true, ExtraLatency.Ticks: 0 },
+        nameof(AlarmKind.WritesStalled) => node.Storage.CurrentWriteDuration > state.StorageStallTimeout / 2,
+        nameof(AlarmKind.TimeoutsTooShort) =>
+            node.Storage.SlowWriteCount >= 5 && state.Options.MinElectionTimeout <= TimeSpan.FromSeconds(2),
+        nameof(AlarmKind.StateMachineStalled) => node.Has(Faults.StalledApply) && state.LastApplied < state.CommitIndex
             && state.StateMachine.Stall.ForAll(work => !work.IsExpected) && !state.HasAlarm(AlarmKind.ApplyStopped)
             && !WaitsForDisk(node),
-        AlarmKind.MemberUnreachable => node.Uptime > UnreachableTime && !WasPaused(node)
+        nameof(AlarmKind.MemberUnreachable) => node.Uptime > UnreachableTime && !WasPaused(node)
             && site.Members.Exists(other => other.Downtime > UnreachableTime && state.Configuration.IsVoter(other.Node)),
-        AlarmKind.RestoreUnconfirmed => state is { IsServicePaused: true, Role: Role.Leader },
+        nameof(AlarmKind.RestoreUnconfirmed) => state is { IsServicePaused: true, Role: Role.Leader },
         _ => false,
     };
 
-    private bool IsPossible(AlarmKind kind, SwarmProcess node, NodeState state) => kind switch
+    private bool IsPossible(AlarmKind kind, SwarmProcess node, NodeState state) => kind.Name switch
     {
-        AlarmKind.LowDiskSpace => IsDue(kind, node, state),
-        AlarmKind.SnapshotDamaged => node.Storage.IsSnapshotDamaged,
-        AlarmKind.LogDamaged => node.Storage.IsLogDamaged,
-        AlarmKind.WritesStalled => site.Incidents.Exists(incident => incident.IsActive || incident.OverAt > site.Cluster.Now),
-        AlarmKind.StateMachineStalled => node.Has(Faults.StalledApply) || site.Has(Faults.Burst),
-        AlarmKind.WallClockDisagrees => !node.IsHealthy || 2 * site.Members.Count(member => member.IsHealthy) <= site.Members.Count,
-        AlarmKind.OutboxStuck or AlarmKind.OutboxPaused or AlarmKind.PartitionsUnserved or AlarmKind.JobOverdue =>
-            state.Role is Role.Leader,
-        AlarmKind.TimerStuck => state.Role is Role.Leader || node.Has(Faults.StalledApply),
-        AlarmKind.StateDiverged => site.Incidents.Exists(incident => incident.Fault.Alarms.Contains(kind)),
+        nameof(AlarmKind.LowDiskSpace) => IsDue(kind, node, state),
+        nameof(AlarmKind.SnapshotDamaged) => node.Storage.IsSnapshotDamaged,
+        nameof(AlarmKind.LogDamaged) => node.Storage.IsLogDamaged,
+        nameof(AlarmKind.WritesStalled) => site.Incidents.Exists(incident => incident.IsActive || incident.OverAt > site.Cluster.Now),
+        nameof(AlarmKind.StateMachineStalled) => node.Has(Faults.StalledApply) || site.Has(Faults.Burst),
+        nameof(AlarmKind.WallClockDisagrees) =>
+            !node.IsHealthy || 2 * site.Members.Count(member => member.IsHealthy) <= site.Members.Count,
+        nameof(AlarmKind.OutboxStuck) or nameof(AlarmKind.OutboxPaused) => state.Role is Role.Leader,
+        nameof(WorkerAlarms.PartitionsUnserved) or nameof(WorkerAlarms.JobOverdue) => state.Role is Role.Leader,
+        nameof(AlarmKind.TimerStuck) => state.Role is Role.Leader || node.Has(Faults.StalledApply),
+        nameof(AlarmKind.StateDiverged) => site.Incidents.Exists(incident => incident.Fault.Alarms.Contains(kind)),
         _ => true,
     };
 

@@ -33,15 +33,15 @@ internal sealed class Remedies(SwarmRun run)
 
         // Most advice is to remove the cause: free some space, repair the network, correct the clock. Bad disks are already replaced.
         run.Schedule.EndAll(incident => incident.Fault.Alarms.Contains(alarm));
-        switch (alarm)
+        switch (alarm.Name)
         {
-            case AlarmKind.StateMachineStalled or AlarmKind.LeaderWorkStuck:
+            case nameof(AlarmKind.StateMachineStalled) or nameof(AlarmKind.LeaderWorkStuck):
                 run.Operator.Restart(node);
                 break;
-            case AlarmKind.SnapshotDamaged or AlarmKind.NoLeaderWork:
+            case nameof(AlarmKind.SnapshotDamaged) or nameof(AlarmKind.NoLeaderWork):
                 run.Operator.TransferLeadership();
                 break;
-            case AlarmKind.ApplyStopped or AlarmKind.UpgradeFailed when run.Rollout.HasBegun && !hasChangedRelease:
+            case nameof(AlarmKind.ApplyStopped) or nameof(AlarmKind.UpgradeFailed) when run.Rollout.HasBegun && !hasChangedRelease:
                 ChangeRelease(node, alarm);
                 break;
         }

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using RxRaft.Hosting;
 using RxRaft.Protocol;
 
 namespace RxRaft.Testing;
@@ -45,7 +46,7 @@ internal sealed class WorkChecker
             Fail("each job completes", work.NeverCompleted, "did not complete in an hour. If nothing hangs, let the fakes be quicker");
 
         // The jump for one job may have made another one overdue. If that alarm stays, the monitoring checker fails the run.
-        WaitUntil(() => run.Now >= quietAt && !run.Site.Members.Exists(node => node.Has(AlarmKind.JobOverdue)), MaxJobTime);
+        WaitUntil(() => run.Now >= quietAt && !run.Site.Members.Exists(node => node.Has(WorkerAlarms.JobOverdue)), MaxJobTime);
     }
 
     private bool WaitUntil(Func<bool> holds, TimeSpan limit) => run.WaitUntil(() => holds() || run.Trace.Failures is not [], limit);

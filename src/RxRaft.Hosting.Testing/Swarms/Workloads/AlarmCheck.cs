@@ -16,15 +16,15 @@ internal sealed class AlarmCheck
 
     public Option<SimulationFailure> Failure { get; private set; }
 
-    private static bool IsUnexpected(Alarm alarm, NodeState node, SwarmPlan plan) => alarm.Kind switch
+    private static bool IsUnexpected(Alarm alarm, NodeState node, SwarmPlan plan) => alarm.Kind.Name switch
     {
-        AlarmKind.StateDiverged or AlarmKind.UpgradeFailed => true,
+        nameof(AlarmKind.StateDiverged) or nameof(AlarmKind.UpgradeFailed) => true,
 
         // An operator may add a node with the old program after the level has risen.
-        AlarmKind.ApplyStopped => !FeatureLevels.IsTooOld(node, node.Self) && !SimulatedStorage.IsCausedByDamage(alarm),
-        AlarmKind.SnapshotDamaged => !plan.Kinds.Has(Faults.DamagedSnapshot),
-        AlarmKind.StateMachineStalled => !plan.Kinds.Has(Faults.StalledApply),
-        AlarmKind.SnapshotFailed => plan.SerializerLossProbability == 0 && !SimulatedStorage.IsCausedByFullDisk(alarm),
+        nameof(AlarmKind.ApplyStopped) => !FeatureLevels.IsTooOld(node, node.Self) && !SimulatedStorage.IsCausedByDamage(alarm),
+        nameof(AlarmKind.SnapshotDamaged) => !plan.Kinds.Has(Faults.DamagedSnapshot),
+        nameof(AlarmKind.StateMachineStalled) => !plan.Kinds.Has(Faults.StalledApply),
+        nameof(AlarmKind.SnapshotFailed) => plan.SerializerLossProbability == 0 && !SimulatedStorage.IsCausedByFullDisk(alarm),
         _ => false,
     };
 }

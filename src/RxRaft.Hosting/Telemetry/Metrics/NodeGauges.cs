@@ -10,8 +10,10 @@ internal static class NodeGauges
     private static readonly string[] Roles = ["follower", "pre_candidate", "candidate", "leader"];
 
     /// <param name="getState">Returns the current state; null if the node does not run, and then the gauges have no values.</param>
-    public static void Add(Meter meter, Func<NodeState?> getState)
+    /// <param name="partAlarms">The kinds of alarms that the parts of the node have added.</param>
+    public static void Add(Meter meter, Func<NodeState?> getState, params IEnumerable<AlarmKind> partAlarms)
     {
+        AlarmKind[] alarms = [.. AlarmKind.BuiltIn, .. partAlarms];
         AddGauge("rxraft.term", "{term}", "Current term", state => (long)state.CurrentTerm.Value);
         AddGauge("rxraft.commit.index", "{entry}", "Index of the last entry known to be committed", state => (long)state.CommitIndex.Value);
         AddGauge("rxraft.applied.index", "{entry}", "Index of the last applied entry", state => (long)state.LastApplied.Value);
@@ -25,7 +27,8 @@ internal static class NodeGauges
             state => state.Configuration.Members.Count);
 
         meter.CreateObservableUpDownCounter(
-            "rxraft.alarm.active", () => Measure(MeasureAlarms), "{alarm}", "1 for each kind of alarm that is active, 0 for the others");
+            "rxraft.alarm.active", () => Measure(state => MeasureAlarms(state, alarms)), "{alarm}",
+            "1 for each kind of alarm that is active, 0 for the others");
         meter.CreateObservableUpDownCounter(
             "rxraft.role", () => Measure(MeasureRole), "{node}", "1 for the current role of the node, 0 for the others");
         meter.CreateObservableGauge(
@@ -67,7 +70,7 @@ internal static class NodeGauges
             : localReads;
     }
 
-    private static IEnumerable<Measurement<long>> MeasureAlarms(NodeState state) => Enum.GetValues<AlarmKind>().Select(kind =>
+    private static IEnumerable<Measurement<long>> MeasureAlarms(NodeState state, AlarmKind[] kinds) => kinds.Select(kind =>
         new Measurement<long>(state.HasAlarm(kind) ? 1 : 0, RaftMetrics.Tag("rxraft.alarm.kind", MetricTagValues.ToSnakeCase($"{kind}"))));
 
     private static Seq<Measurement<long>> MeasureTolerance(NodeState state, Func<FailureTolerance, long> getValue) =>

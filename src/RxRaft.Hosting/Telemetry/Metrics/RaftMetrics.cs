@@ -25,10 +25,12 @@ internal sealed class RaftMetrics
     /// <param name="transport">The source of the transport metrics, unless it is simulated.</param>
     /// <param name="measureOutboxes">The source of the outbox metrics.</param>
     /// <param name="getQueries">The source of the metrics of observed queries.</param>
+    /// <param name="partAlarms">The kinds of alarms that parts have added.</param>
     public RaftMetrics(
         IMeterFactory meterFactory, ResolvedRaftOptions options, Func<NodeState?> getState, ITransport transport,
         Func<IEnumerable<OutboxMeasurement>>? measureOutboxes = null,
-        Func<IEnumerable<(string Part, string Query, QueryCounters Counters)>>? getQueries = null)
+        Func<IEnumerable<(string Part, string Query, QueryCounters Counters)>>? getQueries = null,
+        IEnumerable<AlarmKind>? partAlarms = null)
     {
         var meter = meterFactory.Create(new MeterOptions(MeterName)
         {
@@ -49,7 +51,7 @@ internal sealed class RaftMetrics
 
         meter.CreateObservableCounter(
             "rxraft.election.wins", () => Interlocked.Read(ref electionsWon), "{election}", "Elections won by this node");
-        NodeGauges.Add(meter, getState);
+        NodeGauges.Add(meter, getState, partAlarms ?? []);
         OutboxMetrics.Add(meter, () => getState() is null || measureOutboxes is null ? [] : measureOutboxes());
         QueryMetrics.Add(meter, () => getState() is null || getQueries is null ? [] : getQueries());
         if (transport is TcpTransport tcp) AddConnectionMetrics(meter, tcp, getState);

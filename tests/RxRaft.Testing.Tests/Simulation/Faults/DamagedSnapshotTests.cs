@@ -141,7 +141,7 @@ public sealed class DamagedSnapshotTests : IDisposable
     private void AssertRepaired(NodeId node, bool isFromLeader, string state = "a")
     {
         var own = reasons.Where(each => each.Node == node).Select(each => each.Reason).ToList();
-        Assert.Contains(own, reason => reason is Reason.AlarmRaised { Alarm.Kind: AlarmKind.SnapshotDamaged });
+        Assert.Contains(own, reason => reason is Reason.AlarmRaised { Alarm.Kind.Name: nameof(AlarmKind.SnapshotDamaged) });
         Assert.Equal(isFromLeader, own.Exists(reason => reason is Reason.SnapshotInstalled));
         Assert.False(cluster.GetStorage(node).IsSnapshotDamaged);
         Assert.Empty(cluster.GetState(node).Alarms);

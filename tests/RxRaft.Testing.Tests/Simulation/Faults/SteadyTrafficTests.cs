@@ -14,18 +14,19 @@ public sealed class SteadyTrafficTests
         ProtocolOptions.Default with { IdempotencyKeyLifetime = TimeSpan.FromSeconds(10) };
 
     [Theory]
-    [InlineData(AlarmKind.IdentityRejected, 3)]
-    [InlineData(AlarmKind.SnapshotFailed, 5)]
-    [InlineData(AlarmKind.StateDiverged, 6)]
-    [InlineData(AlarmKind.ApplyStopped, 2)]
-    [InlineData(AlarmKind.StateMachineStalled, 3)]
-    [InlineData(AlarmKind.LowDiskSpace, 1)]
-    [InlineData(AlarmKind.IncomingSnapshotDropped, 10)]
-    [InlineData(AlarmKind.MemberUnreachable, 63)]
-    [InlineData(AlarmKind.TimeoutsTooShort, 20)]
-    [InlineData(AlarmKind.WritesStalled, 12)]
-    public void Alarm_of_a_follower_comes_in_time_and_stays(AlarmKind kind, int seconds)
+    [InlineData(nameof(AlarmKind.IdentityRejected), 3)]
+    [InlineData(nameof(AlarmKind.SnapshotFailed), 5)]
+    [InlineData(nameof(AlarmKind.StateDiverged), 6)]
+    [InlineData(nameof(AlarmKind.ApplyStopped), 2)]
+    [InlineData(nameof(AlarmKind.StateMachineStalled), 3)]
+    [InlineData(nameof(AlarmKind.LowDiskSpace), 1)]
+    [InlineData(nameof(AlarmKind.IncomingSnapshotDropped), 10)]
+    [InlineData(nameof(AlarmKind.MemberUnreachable), 63)]
+    [InlineData(nameof(AlarmKind.TimeoutsTooShort), 20)]
+    [InlineData(nameof(AlarmKind.WritesStalled), 12)]
+    public void Alarm_of_a_follower_comes_in_time_and_stays(string alarm, int seconds)
     {
+        var kind = new AlarmKind(alarm);
         using var cluster = Start(ProtocolOptions.Default with
         {
             Snapshots = new() { Entries = 20, TrailingEntries = 0 },
@@ -165,15 +166,15 @@ public sealed class SteadyTrafficTests
 
     private static void Cause(AlarmKind kind, SimulatedCluster cluster, NodeId node)
     {
-        Action cause = kind switch
+        Action cause = kind.Name switch
         {
-            AlarmKind.IdentityRejected => () => cluster.Redeploy(node, () => cluster.WipeStorage(node)),
-            AlarmKind.StateDiverged => () => Deploy(new(count => count + 2)),
-            AlarmKind.ApplyStopped => () => Deploy(new(_ => throw new TypeLoadException())),
-            AlarmKind.StateMachineStalled => () => cluster.FreezeStateMachine(node, Forever),
-            AlarmKind.MemberUnreachable => () => cluster.Crash(cluster.Leader.Single()),
-            AlarmKind.TimeoutsTooShort => () => cluster.SlowDownStorage(node, TimeSpan.FromSeconds(3)),
-            AlarmKind.WritesStalled => () => cluster.SlowDownStorage(node, Forever),
+            nameof(AlarmKind.IdentityRejected) => () => cluster.Redeploy(node, () => cluster.WipeStorage(node)),
+            nameof(AlarmKind.StateDiverged) => () => Deploy(new(count => count + 2)),
+            nameof(AlarmKind.ApplyStopped) => () => Deploy(new(_ => throw new TypeLoadException())),
+            nameof(AlarmKind.StateMachineStalled) => () => cluster.FreezeStateMachine(node, Forever),
+            nameof(AlarmKind.MemberUnreachable) => () => cluster.Crash(cluster.Leader.Single()),
+            nameof(AlarmKind.TimeoutsTooShort) => () => cluster.SlowDownStorage(node, TimeSpan.FromSeconds(3)),
+            nameof(AlarmKind.WritesStalled) => () => cluster.SlowDownStorage(node, Forever),
             _ => () => cluster.SetDiskSpace(node, DiskSpace.Exhausted),
         };
         cause();

@@ -62,17 +62,18 @@ public sealed class CertificateUsageTests
         await using var node = RaftNode.Start(
             new() { Id = S1, InitialConfiguration = ClusterConfiguration.Of(1), Transport = transport, Storage = new InMemoryStorage() },
             ListStateMachine.Instance);
-        await node.Alarms.FirstAsync(alarms => alarms is [{ Kind: AlarmKind.CertificateRefused }]).Timeout(MaxWait);
+        await node.Alarms.FirstAsync(alarms => alarms is [{ Kind.Name: nameof(AlarmKind.CertificateRefused) }]).Timeout(MaxWait);
 
         transport.UpdateTls(CreateTlsOptions(S1));
         await node.Alarms.FirstAsync(alarms => alarms is []).Timeout(MaxWait);
     }
 
     [Theory]
-    [InlineData(AlarmKind.CertificateRefused)]
-    [InlineData(AlarmKind.CertificateExpiring)]
-    public async Task Alarm_comes_and_stays_under_steady_traffic(AlarmKind kind)
+    [InlineData(nameof(AlarmKind.CertificateRefused))]
+    [InlineData(nameof(AlarmKind.CertificateExpiring))]
+    public async Task Alarm_comes_and_stays_under_steady_traffic(string alarm)
     {
+        var kind = new AlarmKind(alarm);
         await using var transport = TcpTransport.Start(CreateOptions(S1) with
         {
             Tls = CreateTlsOptions(S1),

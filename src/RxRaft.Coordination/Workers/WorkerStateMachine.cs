@@ -18,6 +18,9 @@ internal sealed record WorkerTable(LeaseTable Leases, ImmutableSortedDictionary<
     public ImmutableSortedDictionary<string, JobState> Jobs { get; init; } =
         ImmutableSortedDictionary.Create<string, JobState>(StringComparer.Ordinal);
 
+    public bool IsDrained(NodeId node) =>
+        Groups.Values.SelectMany(group => group.Members.Values).All(member => member.Node != node.Value || member.Assignments.IsEmpty);
+
     public MemberState? Find(MemberKey key) => Groups.GetValueOrDefault(key.Group)?.Members.GetValueOrDefault(key.Id);
 }
 

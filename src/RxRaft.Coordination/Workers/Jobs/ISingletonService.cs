@@ -3,7 +3,7 @@ using System.Threading.Tasks;
 
 namespace RxRaft.Hosting;
 
-/// <summary>A service that runs in one process at a time. Add it with <see cref="RaftClusterBuilder.AddSingletonService{T}"/>.</summary>
+/// <summary>A service that runs in one process at a time. Add it with <c>AddSingletonService</c>.</summary>
 public interface ISingletonService
 {
     /// <summary>Works until it is cancelled. Each run has a new instance in its own scope, and starts on a thread of RxRaft.</summary>

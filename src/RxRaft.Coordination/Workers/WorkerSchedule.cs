@@ -1,7 +1,7 @@
-using Next = RxRaft.Decision<RxRaft.WorkerSchedule, RxRaft.WorkerEffect>;
+using Next = RxRaft.Decision<RxRaft.Hosting.WorkerSchedule, RxRaft.Hosting.WorkerEffect>;
 using Supervisors = LanguageExt.Map<RxRaft.Protocol.Ascending<int>, int, RxRaft.Supervisor>;
 
-namespace RxRaft;
+namespace RxRaft.Hosting;
 
 /// <summary>Decides for one member of a group when it joins, reports and leaves. A <see cref="Supervisor"/> decides each run.</summary>
 /// <remarks>Each step records its input, and then compares what runs with what should run. So the order of inputs matters little.</remarks>

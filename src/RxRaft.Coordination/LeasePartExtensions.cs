@@ -18,10 +18,12 @@ public static class LeasePartExtensions
     /// <param name="builder">From <c>AddRaft</c> or <c>AddRaftClient</c>.</param>
     /// <param name="part">Its state machine must be an <see cref="ILeaseStateMachine{TState, TCommand, TResult}"/>.</param>
     /// <param name="options">For the leases of this process; null for the defaults.</param>
+    /// <param name="configure">Adds outboxes, alarms and a drain. Called at once for a node, and never for a client.</param>
     /// <exception cref="ArgumentException">The state machine has no leases, or its number of renewals is out of range.</exception>
     /// <exception cref="InvalidOperationException">The part was already added.</exception>
     public static TBuilder AddLeasePart<TBuilder, TState, TCommand, TResult>(
-        this TBuilder builder, RaftPart<TState, TCommand, TResult> part, LeaseOptions? options = null)
+        this TBuilder builder, RaftPart<TState, TCommand, TResult> part, LeaseOptions? options = null,
+        Action<RaftPartBuilder<TState, TCommand, TResult>>? configure = null)
         where TBuilder : RaftClusterBuilder
     {
         ArgumentNullException.ThrowIfNull(builder);
@@ -36,7 +38,7 @@ public static class LeasePartExtensions
             Admit = (command, client) => machine.IsAllowed(command, client.Owns) ? command : client.RefuseForeignLease(),
         };
         var registration = new Registration<TState, TCommand, TResult>(guarded, machine, options ?? new());
-        if (builder is RaftBuilder) registration.AddToNode(builder);
+        if (builder is RaftBuilder node) registration.AddToNode(node, configure ?? (_ => { }));
         else registration.AddToClient(builder);
         return builder;
     }
@@ -52,7 +54,8 @@ public static class LeasePartExtensions
             return CreateKeeper(connection, client.Sender.Pool.Ids.Create(), process, options);
         });
 
-        public void AddToNode(RaftClusterBuilder builder) => builder.AddPart(part).Services
+        public void AddToNode(RaftBuilder builder, Action<RaftPartBuilder<TState, TCommand, TResult>> configure) => builder
+            .AddPart(part, configure).Services
             .AddSingleton(CreateMonitor)
             .AddKeyedSingleton(part.Name, (provider, _) => CreateLocalKeeper(provider))
             .AddOptions<RaftOptions>().Validate(

@@ -1,6 +1,6 @@
-using static RxRaft.LeaseInput;
+using static RxRaft.Hosting.LeaseInput;
 
-namespace RxRaft.Tests;
+namespace RxRaft.Hosting;
 
 /// <summary>One lease with a lifetime of 10 s, on which its holder relies for 8.93 s. Times are milliseconds.</summary>
 public sealed class LeaseScheduleTests
@@ -15,12 +15,12 @@ public sealed class LeaseScheduleTests
     public void Lease_counts_from_the_request_and_does_not_return_with_a_late_answer()
     {
         run.WaitUntil(8_000);
-        run.Given(new Renewed(Seq1(1L), Sent: Time(3_000)));
+        run.Given(new Renewed(Seq1(1L), Sent: new(TimeSpan.FromMilliseconds(3_000))));
         run.WaitUntil(11_900);
         Assert.Equal(1, run.State.Leases.Count);
 
         Assert.IsType<LeaseEffect.End>(Assert.Single(run.WaitUntil(12_000)).Effect);
-        run.Given(new Renewed(Seq1(1L), Sent: Time(11_000)));
+        run.Given(new Renewed(Seq1(1L), Sent: new(TimeSpan.FromMilliseconds(11_000))));
         Assert.True(run.State.Leases.IsEmpty);
     }
 

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using System.Reactive.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -20,16 +21,25 @@ public static class RaftWorkersExtensions
     public static TBuilder AddWorkers<TBuilder>(this TBuilder builder, LeaseOptions? options = null) where TBuilder : RaftClusterBuilder
     {
         ArgumentNullException.ThrowIfNull(builder);
-        if (builder.HasWorkers && options is not null)
+        var isAdded = WorkerRegistration.Find(builder.Services) is not null;
+        if (isAdded && options is not null)
             throw new InvalidOperationException("The workers were already added: pass their options once, before any job or singleton");
-        if (builder.HasWorkers) return builder;
+        if (isAdded) return builder;
 
-        builder.HasWorkers = true;
-        builder.AddLeasePart(WorkersPart.Instance, options).Services.AddSingleton(CreateWorkers).AddHostedService<Shutdown>();
+        builder.AddLeasePart(WorkersPart.Instance, options, ConfigureNode).Services
+            .AddSingleton(new WorkerRegistration())
+            .AddSingleton(CreateWorkers)
+            .AddSingleton(provider => new StoppingWork(provider.GetRequiredService<RaftWorkers>().GetLongestStoppingTime))
+            .AddHostedService<Shutdown>();
         if (builder is RaftBuilder) builder.Services.AddHostedService<Monitoring>();
         builder.Services.AddHealthChecks().AddCheck<HealthCheck>("raft-workers", tags: ["ready"]);
         return builder;
     }
+
+    private static void ConfigureNode(RaftPartBuilder<WorkerTable, WorkerCommand, WorkerResult> part) => part
+        .AddAlarm(WorkerAlarms.PartitionsUnserved, WorkerMonitor.DescribeUnserved)
+        .AddAlarm(WorkerAlarms.JobOverdue, tables => tables.Select(JobTable.DescribeOverdue))
+        .AddDrain(node => new WorkerCommand.Drain(node.Value), (table, node) => table.IsDrained(node));
 
     private static RaftWorkers CreateWorkers(IServiceProvider provider)
     {
@@ -48,14 +58,13 @@ public static class RaftWorkersExtensions
         return new(services, process);
     }
 
-    private sealed class Monitoring(RaftHost host, RaftProcess process, IMeterFactory meters) : IHostedService
+    private sealed class Monitoring(RaftHost host, IMeterFactory meters) : IHostedService
     {
         public Task StartAsync(CancellationToken cancellationToken)
         {
-            var monitor = new WorkerMonitor(host.Node.GetPart(WorkersPart.Instance));
-            monitor.Start(process.LeaseScheduler);
+            var node = host.Node.GetPart(WorkersPart.Instance);
             meters.Create(RaftMetrics.MeterName).CreateObservableUpDownCounter(
-                "rxraft.workers.partitions", monitor.Measure, "{partition}",
+                "rxraft.workers.partitions", () => WorkerMonitor.Measure(node), "{partition}",
                 "On the leader: partitions by rxraft.workers.group and rxraft.workers.state: working, stopping, failing, stuck or unowned");
             return Task.CompletedTask;
         }

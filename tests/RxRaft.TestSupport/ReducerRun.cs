@@ -1,6 +1,6 @@
 using System.Collections.Generic;
 
-namespace RxRaft.Tests;
+namespace RxRaft.TestSupport;
 
 /// <summary>Steps a reducer, with a clock that starts at 0. Times are milliseconds.</summary>
 internal sealed class ReducerRun<TState, TInput, TEffect>(TState start, TInput tick) where TState : IReducer<TState, TInput, TEffect>
@@ -27,15 +27,16 @@ internal sealed class ReducerRun<TState, TInput, TEffect>(TState start, TInput t
     /// <param name="createTick">Replaces the usual tick.</param>
     public List<(double Time, TEffect Effect)> WaitUntil(double time, Func<TInput>? createTick = null)
     {
+        var end = new MonotonicTime(TimeSpan.FromMilliseconds(time));
         var effects = new List<(double, TEffect)>();
-        while (State.Deadline <= Time(time))
+        while (State.Deadline <= end)
         {
             now = MonotonicTime.Max(now, State.Deadline);
             foreach (var effect in When(createTick is null ? tick : createTick())) effects.Add((Now, effect));
-            Assert.True(State.Deadline > now, "The reducer would tick for ever");
+            if (State.Deadline <= now) throw new InvalidOperationException("The reducer would tick for ever");
         }
 
-        now = Time(time);
+        now = end;
         return effects;
     }
 }

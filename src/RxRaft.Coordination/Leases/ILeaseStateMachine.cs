@@ -7,7 +7,7 @@ namespace RxRaft.Hosting;
 /// <typeparam name="TCommand">One of them carries a <see cref="LeaseCommand"/> to <see cref="LeaseTable.Apply"/>.</typeparam>
 /// <typeparam name="TResult">The result of that command carries the <see cref="LeaseResult"/>.</typeparam>
 [Experimental("RXRAFT002")]
-public interface ILeaseStateMachine<TState, TCommand, TResult> : IStateMachine<TState, TCommand, TResult>
+public interface ILeaseStateMachine<TState, TCommand, TResult> : IStateMachine<TState, TCommand, TResult>, IHostedStateMachine
 {
     /// <summary>How often holders renew, from 3 to 100. With more, they outlast longer outages. By default 3.</summary>
     int RenewalsPerLifetime => 3;
@@ -26,4 +26,10 @@ public interface ILeaseStateMachine<TState, TCommand, TResult> : IStateMachine<T
     /// <param name="isOwn">Says whether a <see cref="LeaseId.Holder"/> belongs to that client.</param>
     /// <remarks>Runs at the node that receives the command, on any thread. The process of a node may propose all commands.</remarks>
     bool IsAllowed(TCommand command, Func<Guid, bool> isOwn);
+
+    /// <remarks>This also creates the monitor, before its node starts.</remarks>
+    string? IHostedStateMachine.FindMissingService(IServiceProvider services) =>
+        services.GetService(typeof(LeaseMonitor<TState, TCommand, TResult>)) is null
+            ? "its leases would never expire, so add it with AddLeasePart"
+            : null;
 }

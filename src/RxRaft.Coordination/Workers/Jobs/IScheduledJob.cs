@@ -3,7 +3,7 @@ using System.Threading.Tasks;
 
 namespace RxRaft.Hosting;
 
-/// <summary>Work that runs on a schedule, in one process at a time. Add it with <see cref="RaftClusterBuilder.AddJob{T}"/>.</summary>
+/// <summary>Work that runs on a schedule, in one process at a time. Add it with <c>AddJob</c>.</summary>
 public interface IScheduledJob
 {
     /// <summary>Does the work of one occurrence. Each attempt has a new instance in its own scope, and starts on the thread pool.</summary>

@@ -1,4 +1,4 @@
-namespace RxRaft;
+namespace RxRaft.Hosting;
 
 /// <summary>What happens to a <see cref="WorkerSchedule"/>. An epoch is one attempt to join, with its own lease.</summary>
 internal abstract record WorkerInput

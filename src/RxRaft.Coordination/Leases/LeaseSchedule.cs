@@ -1,7 +1,7 @@
-using LocalLeases = LanguageExt.Map<RxRaft.Protocol.Ascending<long>, long, RxRaft.LocalLease>;
-using Next = RxRaft.Decision<RxRaft.LeaseSchedule, RxRaft.LeaseEffect>;
+using LocalLeases = LanguageExt.Map<RxRaft.Protocol.Ascending<long>, long, RxRaft.Hosting.LocalLease>;
+using Next = RxRaft.Decision<RxRaft.Hosting.LeaseSchedule, RxRaft.Hosting.LeaseEffect>;
 
-namespace RxRaft;
+namespace RxRaft.Hosting;
 
 /// <summary>Decides when the leases of one process are renewed, held and lost.</summary>
 /// <remarks>

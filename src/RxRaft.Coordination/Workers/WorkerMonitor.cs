@@ -1,47 +1,30 @@
 using System.Collections.Generic;
 using System.Diagnostics.Metrics;
 using System.Linq;
-using System.Reactive.Concurrency;
 using System.Reactive.Linq;
 
 namespace RxRaft.Hosting;
 
-/// <summary>Reports the partitions that no worker serves and the jobs that are overdue, while its node leads.</summary>
-internal sealed class WorkerMonitor(RaftNode<WorkerTable, WorkerCommand, WorkerResult> node)
+/// <summary>Reports the partitions that no worker serves.</summary>
+internal static class WorkerMonitor
 {
     /// <summary>The first and the last sample are 30 s apart. That is enough for a failing partition to move and run again.</summary>
     private const int AlarmSamples = 16;
 
     private const int MaxNamedGroups = 3, MaxNamedPartitions = 5;
 
-    private static readonly TimeSpan SampleInterval = TimeSpan.FromSeconds(2);
-
-    private WorkerTable Table => node.LatestState.State;
-
-    /// <summary>Begins the work, which ends with the node.</summary>
-    public void Start(IScheduler scheduler)
-    {
-        var tables = Observable.Interval(SampleInterval, scheduler).Select(_ => Table);
-        RaiseWhileLeader(AlarmKind.PartitionsUnserved, tables.Scan(Survey.Empty, (last, table) => last.Next(table)).Select(Describe));
-        RaiseWhileLeader(AlarmKind.JobOverdue, tables.Select(JobTable.DescribeOverdue));
-    }
+    /// <summary>Turns the samples of the state into the messages of the alarm.</summary>
+    public static IObservable<string?> DescribeUnserved(IObservable<WorkerTable> tables) =>
+        tables.Scan(Survey.Empty, (last, table) => last.Next(table)).Select(Describe);
 
     /// <summary>Counts the partitions of each group in each state. Only at the leader, so that a sum over the nodes is right.</summary>
-    public IEnumerable<Measurement<int>> Measure() =>
-        from entry in node.Completion.IsCompleted || node.State.Role is not Role.Leader ? [] : Table.Groups.AsEnumerable()
+    public static IEnumerable<Measurement<int>> Measure(RaftNode<WorkerTable, WorkerCommand, WorkerResult> node) =>
+        from entry in node.Completion.IsCompleted || node.State.Role is not Role.Leader ? [] : node.LatestState.State.Groups.AsEnumerable()
         let counts = entry.Value.GetPartitions().CountBy(partition => partition.State).ToDictionary()
         from state in Enum.GetValues<PartitionState>()
         select new Measurement<int>(
             counts.GetValueOrDefault(state), RaftMetrics.Tag("rxraft.workers.group", entry.Key),
             RaftMetrics.Tag("rxraft.workers.state", WorkersPart.GetName(state)));
-
-    private void RaiseWhileLeader(AlarmKind kind, IObservable<string?> alarms) =>
-        node.Role
-            .Select(role => role == NodeRole.Leader ? alarms : Observable.Return<string?>(null))
-            .Switch()
-            .SkipWhile(alarm => alarm is null)
-            .DistinctUntilChanged()
-            .Subscribe(alarm => node.Runtime.Report(new Input.AlarmChanged(kind, Optional(alarm))), _ => { });
 
     private static bool IsUnserved(PartitionState state) => state is not (PartitionState.Working or PartitionState.Stopping);
 

@@ -1,0 +1,89 @@
+using System.Linq;
+using System.Threading;
+using System.Threading.Tasks;
+
+namespace RxRaft.Hosting;
+
+/// <summary>What operators can do with leases, jobs and settings. Nothing here checks permissions: the caller must.</summary>
+public static class CoordinationOperations
+{
+    /// <summary>Ends one lock, or the lease of a worker's process, such as one that hangs. <c>rxraft parts</c> shows the ids.</summary>
+    /// <param name="operations">Those of any node.</param>
+    /// <param name="part">The name of its part, such as <c>locks</c> or <c>workers</c>.</param>
+    /// <param name="lease">Its id.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <exception cref="RaftRequestException">The request has failed, or there is no such lease.</exception>
+    /// <remarks>
+    /// The holder loses it at its next renewal. The next holder starts only when the old one has released it, or when it has expired, so
+    /// at most about one lifetime after this returns. Work that ignores its token is then kept out only by the fencing token.
+    /// </remarks>
+    public static async Task RevokeLeaseAsync(
+        this RaftOperations operations, string part, LeaseId lease, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(operations);
+        ArgumentNullException.ThrowIfNull(part);
+        var (node, name) = (operations.Node, Handshake.SanitizeForLog(part));
+        var revoker = new LeaseRevoker(operations, lease, cancellationToken);
+        var revocation = node.Runtime.Options.Parts.FirstOrDefault(one => one.Name == part)?.Accept(revoker)
+            ?? throw new RaftRequestException(
+                RequestFailure.Rejected, $"{node.Id} has no part '{name}' with leases: name one such as locks or workers");
+        if (!await revocation.ConfigureAwait(false))
+            throw new RaftRequestException(
+                RequestFailure.Rejected, $"The part '{name}' has no lease {lease}: it may have ended, so look at the parts again");
+    }
+
+    /// <summary>Removes what the cluster remembers of a job: its last run, an occurrence that is due, and its alarm.</summary>
+    /// <param name="operations">Those of any node.</param>
+    /// <param name="name">As it was passed to <c>AddJob</c>.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <exception cref="RaftRequestException">The request has failed, or there is no such job.</exception>
+    /// <remarks>It cancels a running attempt. A process that still has the job adds it again, for the next occurrence.</remarks>
+    public static async Task ForgetJobAsync(this RaftOperations operations, string name, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(operations);
+        ArgumentNullException.ThrowIfNull(name);
+        var command = new WorkerCommand.ForgetJob(JobState.GroupPrefix + name);
+        var result = await operations.ProposeAsync(WorkersPart.Instance, command, cancellationToken).ConfigureAwait(false);
+        if (result.Problem.Case is string problem) throw new RaftRequestException(RequestFailure.Rejected, problem);
+    }
+
+    internal static async Task<SettingsState> ReadSettingsAsync(this RaftOperations operations, CancellationToken cancellationToken)
+    {
+        var settings = operations.Node.FindPart(SettingsPart.Name) as RaftNode<SettingsState, SettingsCommand, SettingsResult>
+            ?? throw CreateMissingSettings(operations);
+        await operations.WaitUntilCurrentAsync(cancellationToken).ConfigureAwait(false);
+        return settings.LatestState.State;
+    }
+
+    /// <param name="settings">Null if the node has none.</param>
+    internal static async Task ChangeSettingsAsync(
+        this RaftOperations operations, RaftSettings? settings, SettingsCommand command, CancellationToken cancellationToken)
+    {
+        if (settings is null) throw CreateMissingSettings(operations);
+
+        var change = operations.ChangeAsync(token => settings.CheckAndProposeAsync(command, token), "Read the settings", cancellationToken);
+        var (outcome, reason) = await change.ConfigureAwait(false);
+        if (outcome == SettingsOutcome.Invalid) throw new RaftRequestException(RejectionCause.InvalidValue, reason);
+        if (outcome == SettingsOutcome.ConditionFailed) throw new RaftRequestException(RejectionCause.ConditionFailed, reason);
+    }
+
+    private static RaftRequestException CreateMissingSettings(RaftOperations operations) =>
+        new(RequestFailure.Rejected, $"{operations.Node.Id} has no settings: call AddSettings at every node");
+
+    /// <summary>Revokes a lease in a part, and returns whether it has existed. Returns null if the part has no leases.</summary>
+    private sealed class LeaseRevoker(RaftOperations operations, LeaseId lease, CancellationToken cancellationToken)
+        : IPartVisitor<Task<bool>?>
+    {
+        public Task<bool>? Visit<TState, TCommand, TResult>(RaftPart<TState, TCommand, TResult> part)
+        {
+            return part.StateMachine is ILeaseStateMachine<TState, TCommand, TResult> found ? RevokeAsync(found) : null;
+
+            async Task<bool> RevokeAsync(ILeaseStateMachine<TState, TCommand, TResult> machine)
+            {
+                var command = machine.Wrap(new LeaseCommand.Revoke(lease));
+                var result = await operations.ProposeAsync(part, command, cancellationToken).ConfigureAwait(false);
+                return machine.Unwrap(result).Refused.IsEmpty;
+            }
+        }
+    }
+}

@@ -1,0 +1,93 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Linq;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
+using RxRaft.Hosting;
+using static System.Diagnostics.CodeAnalysis.DynamicallyAccessedMemberTypes;
+
+namespace Microsoft.Extensions.DependencyInjection;
+
+/// <summary>Adds scheduled jobs and singleton services to a node or a client.</summary>
+public static class RaftJobExtensions
+{
+    /// <summary>Adds a service that runs in one of the live processes that have added it, whether they are nodes or clients.</summary>
+    /// <typeparam name="T">Resolved anew for each run. Registered as scoped unless the application has registered it before.</typeparam>
+    /// <param name="builder">From <c>AddRaft</c> or <c>AddRaftClient</c>.</param>
+    /// <param name="name">Identifies the service in the cluster. 1 to 64 ASCII letters, digits, dots, hyphens and underscores.</param>
+    /// <exception cref="ArgumentException">The name is invalid, or was already used in this process.</exception>
+    /// <remarks>It calls <c>AddWorkers</c>, which every node needs too.</remarks>
+    public static RaftClusterBuilder AddSingletonService<[DynamicallyAccessedMembers(PublicConstructors)] T>(
+        this RaftClusterBuilder builder, string name)
+        where T : class, ISingletonService => AddGroup<T>(builder, SingletonHost.ServicePrefix, name, SingletonHost.ForService<T>);
+
+    /// <inheritdoc cref="AddSingletonService{T}(RaftClusterBuilder, string)"/>
+    public static RaftBuilder AddSingletonService<[DynamicallyAccessedMembers(PublicConstructors)] T>(
+        this RaftBuilder builder, string name)
+        where T : class, ISingletonService => (RaftBuilder)AddSingletonService<T>((RaftClusterBuilder)builder, name);
+
+    /// <summary>Adds a job that runs on a schedule, in one of the live processes that have added it.</summary>
+    /// <typeparam name="T">Resolved anew for each attempt. Registered as scoped unless the application has done that before.</typeparam>
+    /// <param name="builder">From <c>AddRaft</c> or <c>AddRaftClient</c>.</param>
+    /// <param name="name">Identifies the job in the cluster. 1 to 64 ASCII letters, digits, dots, hyphens and underscores.</param>
+    /// <param name="cron">Minute, hour, day, month and weekday, as Cronos reads them. With six fields, the first is seconds.</param>
+    /// <param name="timeZone">
+    /// By default UTC. A time that the clocks skip is due when they jump. A time that they repeat is due once, unless the second, minute or
+    /// hour is <c>*</c>, a range or a step.
+    /// </param>
+    /// <param name="maxDuration">
+    /// If an occurrence is not completed this long after its first attempt began, <see cref="WorkerAlarms.JobOverdue"/> is raised. The run
+    /// continues. By default the time to the next occurrence, but at least a minute and at most an hour.
+    /// </param>
+    /// <exception cref="ArgumentException">An argument is invalid, or the name was already used in this process.</exception>
+    /// <remarks>
+    /// Runs do not overlap, unless a process is paused beyond its lease or ignores its token: so let your store check the fencing token.
+    /// Of the occurrences that were missed in an outage or during a long run, only the latest is run. This calls <c>AddWorkers</c>, which
+    /// every node needs too.
+    /// </remarks>
+    public static RaftClusterBuilder AddJob<[DynamicallyAccessedMembers(PublicConstructors)] T>(
+        this RaftClusterBuilder builder, string name, string cron, TimeZoneInfo? timeZone = null, TimeSpan? maxDuration = null)
+        where T : class, IScheduledJob
+    {
+        ArgumentNullException.ThrowIfNull(cron);
+        var schedule = new JobSchedule(name, cron, timeZone ?? TimeZoneInfo.Utc, maxDuration);
+        return AddGroup<T>(builder, JobState.GroupPrefix, name, (services, group) => SingletonHost.ForJob<T>(services, group, schedule));
+    }
+
+    /// <inheritdoc cref="AddJob{T}(RaftClusterBuilder, string, string, TimeZoneInfo, TimeSpan?)"/>
+    public static RaftBuilder AddJob<[DynamicallyAccessedMembers(PublicConstructors)] T>(
+        this RaftBuilder builder, string name, string cron, TimeZoneInfo? timeZone = null, TimeSpan? maxDuration = null)
+        where T : class, IScheduledJob => (RaftBuilder)AddJob<T>((RaftClusterBuilder)builder, name, cron, timeZone, maxDuration);
+
+    private static RaftClusterBuilder AddGroup<[DynamicallyAccessedMembers(PublicConstructors)] T>(
+        RaftClusterBuilder builder, string prefix, string name, Func<IServiceProvider, string, SingletonHost> create)
+        where T : class
+    {
+        if (name is not { Length: > 0 and <= 64 } || !name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '-' or '_'))
+            throw new ArgumentException($"The name is '{name}': use 1 to 64 ASCII letters, digits, '.', '-' and '_'", nameof(name));
+
+        var services = builder.AddWorkers().Services;
+        if (!WorkerRegistration.Find(services)!.Groups.Add(prefix + name))
+            throw new ArgumentException($"'{name}' was added twice: give each its own name", nameof(name));
+
+        services.TryAddScoped<T>();
+        services.AddSingleton<IHostedService>(provider =>
+        {
+            RequireDependencies(typeof(T), services, provider);
+            return create(provider, prefix + name);
+        });
+        return builder;
+    }
+
+    /// <summary>A missing service must stop a rollout, and not show only at night. No constructor runs: it might need a database.</summary>
+    private static void RequireDependencies(Type type, IServiceCollection services, IServiceProvider provider)
+    {
+        var implementation = services.LastOrDefault(one => !one.IsKeyedService && one.ServiceType == type)?.ImplementationType;
+        if (implementation?.GetConstructors() is not [var only] || provider.GetService<IServiceProviderIsService>() is not { } known)
+            return;
+
+        var missing = only.GetParameters().FirstOrDefault(one =>
+            !one.IsOptional && !one.IsDefined(typeof(FromKeyedServicesAttribute), inherit: false) && !known.IsService(one.ParameterType));
+        if (missing is not null)
+            throw new InvalidOperationException($"{type.Name} needs a {missing.ParameterType}: add that to the services");
+    }
+}

@@ -1,0 +1,10 @@
+using System.Collections.Generic;
+using RxRaft.Hosting;
+
+namespace RxRaft.Verification;
+
+internal static class KnownAlarms
+{
+    /// <summary>Those of the node, and those of the workers.</summary>
+    public static IReadOnlyList<AlarmKind> All { get; } = [.. AlarmKind.BuiltIn, WorkerAlarms.PartitionsUnserved, WorkerAlarms.JobOverdue];
+}
