@@ -1,5 +1,6 @@
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.Options;
+using RxRaft;
 using RxRaft.Hosting;
 
 namespace Workers;
@@ -18,14 +19,18 @@ internal sealed class QueueWorker(
         await group.RunWhileOwnerAsync(WorkAsync, stoppingToken);
     }
 
-    private async Task WorkAsync(OwnedPartition queue, CancellationToken stop)
+    private async Task WorkAsync(OwnedPartition queue, WorkContext context, CancellationToken stop)
     {
         var fence = new Fence($"queue {queue.Number}", queue.FencingToken);
         await using var db = await databases.CreateDbContextAsync(stop);
         try
         {
             await fence.ClaimAsync(db, stop);
-            while (!stop.IsCancellationRequested) await InvoiceBatchAsync(db, fence, stop);
+            while (!stop.IsCancellationRequested)
+            {
+                await InvoiceBatchAsync(db, fence, stop);
+                context.ReportProgress();
+            }
         }
         catch (FencedException)
         {

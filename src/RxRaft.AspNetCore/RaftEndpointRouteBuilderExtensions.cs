@@ -254,7 +254,7 @@ public static class RaftEndpointRouteBuilderExtensions
             .WithSummary("Downloads the current state of the state machine, or of a part, in the format of its serializer.")
             .Produces<System.IO.Stream>(contentType: "application/octet-stream").ProducesProblem(409);
         restricted.MapPut("revocation", data.RevokeLease).Accepts<RevokeRequest>("application/json", "*/*")
-            .Describe("RevokeRaftLease", "Ends the lease of a lock or of a worker.", 400, 409, 504);
+            .Describe("RevokeRaftLease", "Revokes one lock, or the lease of a worker's process.", 400, 409, 504);
         restricted.MapDelete("jobs/{name}", data.ForgetJob)
             .Describe("ForgetRaftJob", "Removes what the cluster remembers of a job.", 409, 504);
         restricted.MapGet("settings", data.GetSettings).WithName("GetRaftSettings")

@@ -82,7 +82,7 @@ public static class CoordinationOperations
             {
                 var command = machine.Wrap(new LeaseCommand.Revoke(lease));
                 var result = await operations.ProposeAsync(part, command, cancellationToken).ConfigureAwait(false);
-                return machine.Unwrap(result).Refused.IsEmpty;
+                return machine.Unwrap(result).Refusal is null;
             }
         }
     }

@@ -1,6 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Threading;
-using System.Threading.Tasks;
 using Microsoft.Extensions.Options;
 using RxRaft;
 using RxRaft.Hosting;
@@ -73,15 +71,14 @@ public static class LeasePartExtensions
 
         private LeaseKeeper CreateLocalKeeper(IServiceProvider provider)
         {
-            var (process, host) = (provider.GetRequiredService<RaftProcess>(), provider.GetRequiredService<RaftHost>());
+            var process = provider.GetRequiredService<RaftProcess>();
+            var client = provider.GetRequiredService<IRaftClient<TState, TCommand, TResult>>();
             var monitor = provider.GetRequiredService<LeaseMonitor<TState, TCommand, TResult>>();
             var nodeBound = provider.GetRequiredService<IOptions<RaftOptions>>().Value.Protocol.ClockDriftBound;
-            var connection = LeaseConnection.Create(monitor.RenewAtLeaderAsync, ProposeAsync, machine, process.LeaseScheduler);
+            var connection =
+                LeaseConnection.Create(monitor.RenewAtLeaderAsync, client.ProposeInternalAsync, machine, process.LeaseScheduler);
             var leases = options with { ClockDriftBound = Math.Max(options.ClockDriftBound, nodeBound) };
             return CreateKeeper(connection, process.CreateId(), process, leases);
-
-            Task<TResult> ProposeAsync(TCommand command, CancellationToken cancellationToken) =>
-                host.Node.GetPart(part).ProposeInternalAsync(command, cancellationToken);
         }
 
         private LeaseKeeper CreateKeeper(LeaseConnection connection, Guid holder, RaftProcess process, LeaseOptions leases) =>

@@ -14,16 +14,22 @@ public static class RaftJobExtensions
     /// <typeparam name="T">Resolved anew for each run. Registered as scoped unless the application has registered it before.</typeparam>
     /// <param name="builder">From <c>AddRaft</c> or <c>AddRaftClient</c>.</param>
     /// <param name="name">Identifies the service in the cluster. 1 to 64 ASCII letters, digits, dots, hyphens and underscores.</param>
-    /// <exception cref="ArgumentException">The name is invalid, or was already used in this process.</exception>
+    /// <param name="configure">Sets a progress timeout or a health check. Called at once.</param>
+    /// <exception cref="ArgumentException">An argument is invalid, or the name was already used in this process.</exception>
     /// <remarks>It calls <c>AddWorkers</c>, which every node needs too.</remarks>
     public static RaftClusterBuilder AddSingletonService<[DynamicallyAccessedMembers(PublicConstructors)] T>(
-        this RaftClusterBuilder builder, string name)
-        where T : class, ISingletonService => AddGroup<T>(builder, SingletonHost.ServicePrefix, name, SingletonHost.ForService<T>);
+        this RaftClusterBuilder builder, string name, Action<WorkOptions>? configure = null)
+        where T : class, ISingletonService
+    {
+        var options = WorkOptions.Create(configure);
+        return AddGroup<T>(
+            builder, SingletonHost.ServicePrefix, name, (services, group) => SingletonHost.ForService<T>(services, group, options));
+    }
 
-    /// <inheritdoc cref="AddSingletonService{T}(RaftClusterBuilder, string)"/>
+    /// <inheritdoc cref="AddSingletonService{T}(RaftClusterBuilder, string, Action{WorkOptions})"/>
     public static RaftBuilder AddSingletonService<[DynamicallyAccessedMembers(PublicConstructors)] T>(
-        this RaftBuilder builder, string name)
-        where T : class, ISingletonService => (RaftBuilder)AddSingletonService<T>((RaftClusterBuilder)builder, name);
+        this RaftBuilder builder, string name, Action<WorkOptions>? configure = null)
+        where T : class, ISingletonService => (RaftBuilder)AddSingletonService<T>((RaftClusterBuilder)builder, name, configure);
 
     /// <summary>Adds a job that runs on a schedule, in one of the live processes that have added it.</summary>
     /// <typeparam name="T">Resolved anew for each attempt. Registered as scoped unless the application has done that before.</typeparam>
@@ -38,6 +44,7 @@ public static class RaftJobExtensions
     /// If an occurrence is not completed this long after its first attempt began, <see cref="WorkerAlarms.JobOverdue"/> is raised. The run
     /// continues. By default the time to the next occurrence, but at least a minute and at most an hour.
     /// </param>
+    /// <param name="configure">Sets a progress timeout or a health check for each attempt. Called at once.</param>
     /// <exception cref="ArgumentException">An argument is invalid, or the name was already used in this process.</exception>
     /// <remarks>
     /// Runs do not overlap, unless a process is paused beyond its lease or ignores its token: so let your store check the fencing token.
@@ -45,18 +52,22 @@ public static class RaftJobExtensions
     /// every node needs too.
     /// </remarks>
     public static RaftClusterBuilder AddJob<[DynamicallyAccessedMembers(PublicConstructors)] T>(
-        this RaftClusterBuilder builder, string name, string cron, TimeZoneInfo? timeZone = null, TimeSpan? maxDuration = null)
+        this RaftClusterBuilder builder, string name, string cron, TimeZoneInfo? timeZone = null, TimeSpan? maxDuration = null,
+        Action<WorkOptions>? configure = null)
         where T : class, IScheduledJob
     {
         ArgumentNullException.ThrowIfNull(cron);
         var schedule = new JobSchedule(name, cron, timeZone ?? TimeZoneInfo.Utc, maxDuration);
-        return AddGroup<T>(builder, JobState.GroupPrefix, name, (services, group) => SingletonHost.ForJob<T>(services, group, schedule));
+        var options = WorkOptions.Create(configure);
+        return AddGroup<T>(
+            builder, JobState.GroupPrefix, name, (services, group) => SingletonHost.ForJob<T>(services, group, schedule, options));
     }
 
-    /// <inheritdoc cref="AddJob{T}(RaftClusterBuilder, string, string, TimeZoneInfo, TimeSpan?)"/>
+    /// <inheritdoc cref="AddJob{T}(RaftClusterBuilder, string, string, TimeZoneInfo, TimeSpan?, Action{WorkOptions})"/>
     public static RaftBuilder AddJob<[DynamicallyAccessedMembers(PublicConstructors)] T>(
-        this RaftBuilder builder, string name, string cron, TimeZoneInfo? timeZone = null, TimeSpan? maxDuration = null)
-        where T : class, IScheduledJob => (RaftBuilder)AddJob<T>((RaftClusterBuilder)builder, name, cron, timeZone, maxDuration);
+        this RaftBuilder builder, string name, string cron, TimeZoneInfo? timeZone = null, TimeSpan? maxDuration = null,
+        Action<WorkOptions>? configure = null)
+        where T : class, IScheduledJob => (RaftBuilder)AddJob<T>((RaftClusterBuilder)builder, name, cron, timeZone, maxDuration, configure);
 
     private static RaftClusterBuilder AddGroup<[DynamicallyAccessedMembers(PublicConstructors)] T>(
         RaftClusterBuilder builder, string prefix, string name, Func<IServiceProvider, string, SingletonHost> create)
@@ -69,7 +80,7 @@ public static class RaftJobExtensions
         if (!WorkerRegistration.Find(services)!.Groups.Add(prefix + name))
             throw new ArgumentException($"'{name}' was added twice: give each its own name", nameof(name));
 
-        services.TryAddScoped<T>();
+        services.AddWorkContext().TryAddScoped<T>();
         services.AddSingleton<IHostedService>(provider =>
         {
             RequireDependencies(typeof(T), services, provider);

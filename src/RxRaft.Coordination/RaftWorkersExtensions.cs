@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using System.Linq;
 using System.Reactive.Linq;
 using System.Threading;
 using System.Threading.Tasks;
@@ -44,13 +45,15 @@ public static class RaftWorkersExtensions
     private static RaftWorkers CreateWorkers(IServiceProvider provider)
     {
         var process = provider.GetRequiredService<RaftProcess>();
+        var client = provider.GetRequiredService<IRaftClient<WorkerTable, WorkerCommand, WorkerResult>>();
         var services = new WorkerServices(
-            provider.GetRequiredService<IRaftClient<WorkerTable, WorkerCommand, WorkerResult>>(),
+            new WorkerConnection(client, process.LeaseScheduler),
             provider.GetRequiredKeyedService<LeaseKeeper>(WorkersPart.Instance.Name), process.LeaseScheduler,
             provider.GetRequiredService<IProcessEnvironment>().Network.Workers,
             provider.GetRequiredService<ILoggerFactory>().CreateExceptionSafeLogger(LogMessages.HostingCategory))
         {
             Work = process.Work,
+            HealthChecks = new(provider, process),
             Host = provider.GetService<RaftHost>(),
             Failures = provider.GetService<IMeterFactory>()?.Create(RaftMetrics.MeterName).CreateCounter<long>(
                 "rxraft.workers.failures", "{run}", "Runs on partitions that have failed in this process, by rxraft.workers.group"),
@@ -74,9 +77,12 @@ public static class RaftWorkersExtensions
 
     private sealed class HealthCheck(RaftWorkers workers) : IHealthCheck
     {
+        private const int MaxProblems = 10;
+
         public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
             Task.FromResult(workers.FindProblems() is [_, ..] problems
-                ? HealthCheckResult.Degraded(string.Join(". ", problems))
+                ? HealthCheckResult.Degraded(string.Join(". ", problems.Take(MaxProblems))
+                    + (problems.Length > MaxProblems ? $". {problems.Length - MaxProblems} more groups have problems" : ""))
                 : HealthCheckResult.Healthy());
     }
 

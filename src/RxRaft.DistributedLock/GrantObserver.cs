@@ -9,14 +9,15 @@ namespace RxRaft.DistributedLock;
 /// <summary>Passes the grants of the cluster to the waiters of one provider. Thread-safe.</summary>
 internal sealed class GrantObserver
 {
-    /// <summary>The time until an observation is repeated after a failure, and until it ends without waiters.</summary>
+    /// <summary>The time until the observation ends without waiters.</summary>
     private static readonly TimeSpan Delay = TimeSpan.FromMilliseconds(500);
 
     private readonly ConcurrentDictionary<long, LeaseHandle> expected = [];
     private readonly IObservable<Grant[]> observation;
 
     public GrantObserver(IObservable<Grant[]> grants, IScheduler scheduler) => observation = grants
-        .RetryWhen(failures => failures.SelectMany(_ => Observable.Timer(Delay, scheduler)))
+        .RetryRequests(scheduler)
+        .Catch(Observable.Empty<Grant[]>())     // the node or client has ended, and with it the lease of this process
         .Do(OnGrants)
         .IgnoreElements()
         .Publish()

@@ -43,18 +43,12 @@ internal sealed class LockClient(LockConnection connection, LeaseKeeper keeper, 
             ?? throw new TimeoutException($"The {target.GetQueueName()} was not free within {timeout}");
     }
 
-    /// <summary>Waits only for the first try. Never fails: the lock is no longer renewed, so it expires if no release arrives.</summary>
+    /// <summary>Never fails: if the release does not arrive, the next renewal ends the request, or it expires with the lease.</summary>
     public async Task ReleaseAsync(LeaseHandle lease)
     {
         metrics.AddHeld(-1);
-        lease.Dispose();
-        var command = CreateRelease(lease);
-        var timeout = releaseTimeout.GetToken();
-        var firstTry = connection.Propose(command, timeout);
-        await WaitForEndAsync(firstTry).ConfigureAwait(false);
-        if (firstTry.IsCompletedSuccessfully) grants.OnReleased(await firstTry.ConfigureAwait(false));
-        else if (disposed.IsCancellationRequested) await WithdrawAsync(lease).ConfigureAwait(false);    // the connection may still be open
-        else _ = RepeatReleaseAsync(command, firstTry, timeout);
+        var isReleased = await TryReleaseAsync(lease, releaseTimeout.GetToken()).ConfigureAwait(false);
+        if (!isReleased && disposed.IsCancellationRequested) await WithdrawAsync(lease).ConfigureAwait(false);      // it may be connected
     }
 
     public void Dispose()
@@ -135,39 +129,56 @@ internal sealed class LockClient(LockConnection connection, LeaseKeeper keeper, 
 
         var request = new LocalRequest(
             keeper, target.Name, Continuations, (token, reason) => metrics.RecordLost(target.Name, token, reason, CanBlock));
-        var (lease, needsRelease) = (request.Lease, true);
+        var (lease, needsRelease, isHeld) = (request.Lease, false, false);
         using var expectation = grants.Expect(lease);
         try
         {
-            var command = new LockCommand.Acquire(lease.Id, target, keeper.Lifetime, Waits: HasTime(deadline))
-            {
-                SeenToken = keeper.SeenToken,
-                Process = keeper.Process,
-            };
+            var leaseId = await WaitForLeaseAsync(lease, target, cancellationToken).ConfigureAwait(false);
+            var command = new LockCommand.Acquire(lease.Id, target, leaseId.Number, HasTime(deadline)) { SeenToken = keeper.SeenToken };
+            needsRelease = true;
             var result = await ProposeAsync(command, cancellationToken).ConfigureAwait(false);
-            if (result is not (LockResult.Granted or LockResult.Queued))
-            {
-                needsRelease = false;
-                lease.Dispose();
-                return result is LockResult.Rejected(var reason)
-                    ? throw new InvalidOperationException($"The {target.GetQueueName()} cannot be acquired. {reason}")
-                    : null;
-            }
+            needsRelease = result is LockResult.Granted or LockResult.Queued;
+            if (result is LockResult.Rejected(var reason)) throw CreateRejection(target, reason);
+            if (result is LockResult.Refused) return null;
 
-            lease.Confirm();
             if (result is LockResult.Granted granted) lease.Hold(granted.Token);
             using var observation = result is LockResult.Queued ? grants.Observe() : null;
 
-            // The answer was so late that little is left of the lease.
-            if (result is LockResult.Granted && !request.WaitEnded.Task.IsCompleted)
-                await lease.RenewAsync(cancellationToken).ConfigureAwait(false);
+            // Other results wait only for the next renewal, which hands out a late grant, or ends the lease.
+            var wasHeld = await WaitAsync(request.WaitEnded, result is LockResult.Queued ? deadline : null, cancellationToken)
+                .ConfigureAwait(false);
 
-            needsRelease = !await WaitAsync(request.WaitEnded, deadline, cancellationToken).ConfigureAwait(false);
-            return needsRelease ? null : request;
+            // A renewal may have brought the grant long before the result.
+            isHeld = wasHeld && !lease.Lost.IsCancellationRequested;
+            return isHeld ? request
+                : result is LockResult.Queued || cancellationToken.IsCancellationRequested ? null
+                : throw new RaftRequestException(RequestFailure.Unavailable, "This process has lost its lease during the request");
         }
         finally
         {
-            if (needsRelease) await WithdrawAsync(lease).ConfigureAwait(false);
+            if (!isHeld && needsRelease) await WithdrawAsync(lease).ConfigureAwait(false);
+            else if (!isHeld) Forget(lease);
+        }
+    }
+
+    private static void Forget(LeaseHandle lease)
+    {
+        lease.Dispose();
+        lease.ConfirmRelease();
+    }
+
+    private static InvalidOperationException CreateRejection(LockTarget target, string reason) =>
+        new($"The {target.GetQueueName()} cannot be acquired. {reason}");
+
+    private static async Task<LeaseId> WaitForLeaseAsync(LeaseHandle lease, LockTarget target, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await lease.WaitForLeaseAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (InvalidOperationException refusal) when (refusal is not ObjectDisposedException)
+        {
+            throw CreateRejection(target, refusal.Message);
         }
     }
 
@@ -210,34 +221,31 @@ internal sealed class LockClient(LockConnection connection, LeaseKeeper keeper, 
         if (CanBlock && !command.IsCompletedSuccessfully) await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
     }
 
-    private LockCommand.Release CreateRelease(LeaseHandle lease) => new(lease.Id, keeper.Lifetime);
-
-    private async Task RepeatReleaseAsync(LockCommand.Release command, Task lastTry, CancellationToken timeout)
+    private async Task<bool> TryReleaseAsync(LeaseHandle lease, CancellationToken timeout)
     {
-        while (lastTry.Exception?.InnerException is RaftRequestException { Failure: not RequestFailure.Rejected })
-        {
-            lastTry = connection.Propose(command, timeout);
-            await lastTry.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
+        lease.Dispose();
+        var release = connection.Propose(new LockCommand.Release(lease.Id), timeout);
+        await WaitForEndAsync(release).ConfigureAwait(false);
+        if (!release.IsCompletedSuccessfully) return false;
+
+        lease.ConfirmRelease();
+        grants.OnReleased(await release.ConfigureAwait(false));
+        return true;
     }
 
     /// <summary>Ends the request of an attempt that has not got its lock, or of a disposed provider. Never fails.</summary>
-    /// <remarks>It tries only once: in a long outage each attempt makes many requests, whose releases would fill the cluster.</remarks>
     private async Task WithdrawAsync(LeaseHandle lease)
     {
-        lease.Dispose();
         var waitEnded = new TaskCompletionSource(Continuations);
         using (scheduler.Schedule(WithdrawalTimeout, () => waitEnded.TrySetResult()))
         using (disposed.Token.Register(() => waitEnded.TrySetResult()))
-            await Task.WhenAny(TryReleaseAsync(), waitEnded.Task).ConfigureAwait(false);
+            await Task.WhenAny(ReleaseInTimeAsync(), waitEnded.Task).ConfigureAwait(false);
 
-        async Task TryReleaseAsync()
+        async Task ReleaseInTimeAsync()
         {
             var timeout = new CancellationTokenSource();
             using var timer = scheduler.Schedule(keeper.Lifetime, timeout.Cancel);
-            var release = connection.Propose(CreateRelease(lease), timeout.Token);
-            await WaitForEndAsync(release).ConfigureAwait(false);
-            if (release.IsCompletedSuccessfully) grants.OnReleased(await release.ConfigureAwait(false));
+            await TryReleaseAsync(lease, timeout.Token).ConfigureAwait(false);
         }
     }
 }

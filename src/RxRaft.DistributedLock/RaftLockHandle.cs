@@ -51,7 +51,7 @@ public sealed class RaftLockHandle : IDistributedSynchronizationHandle
     }
 
     /// <summary>Releases the lock, and waits for the cluster at most for the lifetime. Never fails; further calls do nothing.</summary>
-    /// <remarks>If the cluster is out of reach, the release is repeated until the lock expires or the provider is disposed.</remarks>
+    /// <remarks>If the release does not arrive, the next renewal of the process ends the lock, or it expires with the lease.</remarks>
     public ValueTask DisposeAsync()
     {
         GC.SuppressFinalize(this);

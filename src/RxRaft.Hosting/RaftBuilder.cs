@@ -2,6 +2,8 @@ using System.Collections.Generic;
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 using static System.Diagnostics.CodeAnalysis.DynamicallyAccessedMemberTypes;
 
 namespace RxRaft.Hosting;
@@ -18,12 +20,21 @@ public class RaftBuilder : RaftClusterBuilder
     /// <typeparam name="T">
     /// Resolved anew for each run, in its own scope. Registered as scoped unless the application has registered it before.
     /// </typeparam>
+    /// <param name="progressTimeout">
+    /// A run that has not called <see cref="WorkContext.ReportProgress"/> for this time is cancelled, and counts as failed. 1 s to 30 days;
+    /// by default no limit.
+    /// </param>
+    /// <exception cref="ArgumentOutOfRangeException">The timeout is out of range.</exception>
     /// <remarks>It stays with the leadership. For a service that should move when it fails, see the package RxRaft.Coordination.</remarks>
-    public RaftBuilder AddLeaderService<[DynamicallyAccessedMembers(PublicConstructors)] T>()
+    public RaftBuilder AddLeaderService<[DynamicallyAccessedMembers(PublicConstructors)] T>(TimeSpan? progressTimeout = null)
         where T : class, ILeaderService
     {
-        Services.TryAddScoped<T>();
-        Services.AddHostedService<LeaderServiceHost<T>>();
+        WorkContext.CheckTimeout(progressTimeout, nameof(progressTimeout));
+        Services.AddWorkContext().TryAddScoped<T>();
+        Services.AddHostedService(provider => new LeaderServiceHost<T>(
+            provider.GetRequiredService<RaftHost>(), provider.GetRequiredService<IServiceScopeFactory>(),
+            provider.GetRequiredService<IOptions<RaftOptions>>(), provider.GetRequiredService<ILoggerFactory>(),
+            provider.GetRequiredService<IProcessEnvironment>(), progressTimeout));
         return this;
     }
 
@@ -84,9 +95,9 @@ public sealed class RaftBuilder<TState, TCommand, TResult> : RaftBuilder
 
     /// <inheritdoc cref="RaftBuilder.AddLeaderService{T}"/>
     public new RaftBuilder<TState, TCommand, TResult> AddLeaderService<
-        [DynamicallyAccessedMembers(PublicConstructors)] T>() where T : class, ILeaderService
+        [DynamicallyAccessedMembers(PublicConstructors)] T>(TimeSpan? progressTimeout = null) where T : class, ILeaderService
     {
-        base.AddLeaderService<T>();
+        base.AddLeaderService<T>(progressTimeout);
         return this;
     }
 

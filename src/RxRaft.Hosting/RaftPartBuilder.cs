@@ -40,8 +40,9 @@ public sealed class RaftPartBuilder<TState, TCommand, TResult>
     /// <summary>Adds an alarm that the leader raises. It appears in the status, the health check, the log and the metrics.</summary>
     /// <param name="kind">A kind of your own, such as <c>new("QueueTooLong")</c>.</param>
     /// <param name="describe">
-    /// Called for each leadership, with the state of the part every 2 s. Returns what is wrong and what to do, or null while all is well.
-    /// Clients see that text, so it must not quote private data. Runs outside the node. If it throws, the alarm says so.
+    /// Called each time that this node becomes the leader. Gets an observable that emits the state of the part every 2 s. Returns one that
+    /// emits what is wrong and what to do, or null while all is well. Clients see that text, so it must not quote private data. Runs
+    /// outside the node. If it throws, the alarm says so until the leader changes.
     /// </param>
     /// <exception cref="ArgumentException">The name of the kind is invalid, or already used.</exception>
     public RaftPartBuilder<TState, TCommand, TResult> AddAlarm(AlarmKind kind, Func<IObservable<TState>, IObservable<string?>> describe)

@@ -292,8 +292,8 @@ public class RaftNode : IAsyncDisposable
     /// <returns>
     /// Completes when the node is disposed, or <paramref name="cancellationToken"/> is cancelled, and the work has returned. Fails with the
     /// reason when the node halts, so await it. Work that returns is not started again in the same term. Work that throws is logged, and
-    /// starts again after 1 s, 2 s, 4 s, 8 s and then every 10 s. If it keeps failing for 10 s, the node raises
-    /// <see cref="AlarmKind.LeaderWorkStuck"/>, and hands over to a voter at which it has not failed.
+    /// starts again after 1 s, 2 s, 4 s, 8 s and then every 10 s. If it keeps failing for 30 s, the node raises
+    /// <see cref="AlarmKind.LeaderWorkFailing"/>, and stays the leader.
     /// </returns>
     /// <remarks>
     /// The work starts when a quorum has answered the new leader. It is cancelled when the lease from that answer expires (§6.4.1); the
@@ -305,7 +305,22 @@ public class RaftNode : IAsyncDisposable
     public Task RunWhileLeaderAsync(Func<long, CancellationToken, Task> work, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(work);
-        return Runtime.LeaderWork.Run(nameof(RunWhileLeaderAsync), (term, lost) => work(term.ToFencingToken(), lost), cancellationToken);
+        return RunWhileLeaderAsync((token, _, lost) => work(token, lost), progressTimeout: null, cancellationToken);
+    }
+
+    /// <summary>Runs work that reports its progress while this node is the leader, by the rules of the other overload.</summary>
+    /// <param name="work">Gets the fencing token, the context for its reports, and a cancellation token.</param>
+    /// <param name="progressTimeout">A run that reports nothing for this time is cancelled, and counts as failed. 1 s to 30 days.</param>
+    /// <param name="cancellationToken">Cancels the current run and prevents further ones.</param>
+    /// <exception cref="ArgumentException">The work is null, or the timeout is out of range.</exception>
+    public Task RunWhileLeaderAsync(
+        Func<long, WorkContext, CancellationToken, Task> work, TimeSpan? progressTimeout = null,
+        CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(work);
+        var timeout = WorkContext.CheckTimeout(progressTimeout, nameof(progressTimeout));
+        return Runtime.LeaderWork.Run(
+            nameof(RunWhileLeaderAsync), (context, lost) => work(context.FencingToken, context, lost), timeout, cancellationToken);
     }
 
     /// <summary>Subscribes to work while this node holds its <see cref="Lease"/>, and forwards its values. One run at a time.</summary>
@@ -317,11 +332,12 @@ public class RaftNode : IAsyncDisposable
     /// <returns>
     /// A cold observable: each subscription runs the work by itself. Values arrive on the thread on which the work emits them. Completes
     /// when the node is disposed. Fails with the reason when the node halts. Work that completes is not started again in the same term.
-    /// An error of the work does not reach the observer: it is logged, and the work is subscribed again after a pause.
+    /// An error of the work does not reach the observer: it is logged, and the work is subscribed again after a backoff.
+    /// Each value counts as progress: see <see cref="WorkContext.ReportProgress"/>.
     /// </returns>
     /// <exception cref="ArgumentNullException">The work is null.</exception>
     /// <remarks>
-    /// §6.4.1. The work starts and ends like that of <see cref="RunWhileLeaderAsync"/>. Each value is checked against the lease and the
+    /// §6.4.1. The work starts and ends like that of <c>RunWhileLeaderAsync</c>. Each value is checked against the lease and the
     /// clock, so forwarding stops before another node can get the lease. A call of the observer that has passed the check continues. The
     /// observer is part of the work: the next run and <see cref="DisposeAsync"/> wait until it has returned, and the work is unsubscribed.
     /// An election waits for neither.

@@ -17,8 +17,9 @@ public sealed class ExpiryTests
         var leader = cluster.Leader.Single();
         var follower = cluster[cluster.Nodes.First(node => node != leader)].GetPart(LockStateMachine.Part);
 
-        _ = follower.ProposeAsync(
-            new LockCommand.Acquire(new(Guid.Empty, 1), new("report", LockMode.Exclusive), TimeSpan.FromSeconds(10), Waits: false));
+        var open = new LeaseCommand.Open(new(Guid.Empty, 1), TimeSpan.FromSeconds(10), "test", SeenToken: 0);
+        cluster.Await(follower.ProposeAsync(new LockCommand.ForLeases(open)));
+        _ = follower.ProposeAsync(new LockCommand.Acquire(new(Guid.Empty, 2), new("report", LockMode.Exclusive), Lease: 1, Waits: false));
         cluster.RunFor(TimeSpan.FromSeconds(3));
         cluster.Kill(leader);
 

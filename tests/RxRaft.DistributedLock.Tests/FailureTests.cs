@@ -34,6 +34,7 @@ public sealed class FailureTests
     {
         using var group = new SimulatedLocks();
         var holder = group.AddProcess();
+        group.Await(holder.Acquire("b"));       // opens the lease
         holder.ReplyDelay = Seconds(2.5);
         var lost = group.Await(holder.Acquire(), maxSeconds: 3).HandleLostToken;
         group.RunFor(Seconds(5));
@@ -48,12 +49,13 @@ public sealed class FailureTests
     public void Paused_holder_finds_out_when_it_continues()
     {
         using var group = new SimulatedLocks();
-        var holder = group.AddProcess();
+        var (holder, other) = (group.AddProcess(), group.AddProcess());     // a look at one lock ends all of its process
         var lost = group.Await(holder.Track(holder.Locks.CreateLock("a").AcquireAsync())).HandleLostToken;
-        var untracked = group.Await(holder.Locks.CreateLock("b").AcquireAsync().AsTask());
+        var untracked = group.Await(other.Locks.CreateLock("b").AcquireAsync().AsTask());
         var lostByTimer = untracked.HandleLostToken;
 
         holder.Pause(Seconds(15));
+        other.Pause(Seconds(15));
         group.RunFor(Seconds(14.99));
         Assert.Equal((true, false), (lost.IsCancellationRequested, lostByTimer.IsCancellationRequested));
         group.RunFor(Seconds(0.011));
@@ -84,13 +86,30 @@ public sealed class FailureTests
     {
         using var group = new SimulatedLocks();
         var process = group.AddProcess();
+        group.Await(process.Acquire("b"));
         process.ReplyDelay = Seconds(0.5);
         var attempt = process.TryAcquire();
 
-        process.Pause(Seconds(9.5));
-        process.CommandDelay = _ => TimeSpan.Zero;
+        process.Pause(Seconds(6));
 
-        Assert.False(group.Await(attempt, maxSeconds: 11)!.HandleLostToken.IsCancellationRequested);
+        var handle = group.Await(attempt, maxSeconds: 9)!;
+        process.LosesCommands = true;
+        Assert.False(group.RunUntil(() => handle.HandleLostToken.IsCancellationRequested, Seconds(4)));
+    }
+
+    [Fact]
+    public void Grant_that_arrives_after_the_end_of_its_lease_fails_unless_there_is_time_to_repeat()
+    {
+        using var group = new SimulatedLocks();
+        var process = group.AddProcess();
+        group.Await(process.Acquire("c"));
+        process.ReplyDelay = Seconds(0.5);
+        var (brief, patient) = (process.TryAcquire("a"), process.Acquire("b"));
+
+        process.Pause(Seconds(9.5));
+
+        Assert.Throws<RaftRequestException>(() => group.Await(brief, maxSeconds: 11));
+        Assert.False(group.Await(patient, maxSeconds: 2).HandleLostToken.IsCancellationRequested);
     }
 
     [Fact]
@@ -173,24 +192,96 @@ public sealed class FailureTests
         Assert.False(handle.HandleLostToken.IsCancellationRequested);
     }
 
-    [Fact]
-    public void Acquire_that_arrives_after_its_release_takes_nothing()
+    /// <remarks>A late answer to the release says that the cluster does not have the request, which is no longer true.</remarks>
+    [Theory]
+    [InlineData(0), InlineData(2.3), InlineData(2.5), InlineData(2.7), InlineData(2.9)]
+    public void Acquire_that_arrives_after_its_release_is_ended_by_the_next_renewals(double releaseReplyDelay)
     {
         using var group = new SimulatedLocks();
         using var cancellation = new CancellationTokenSource();
         var process = group.AddProcess();
+        var kept = group.Await(process.Acquire("b"));
         process.CommandDelay = command => Seconds(command is LockCommand.Acquire ? 2 : 0);
+        process.ExtraReplyDelay = command => Seconds(command is LockCommand.Release ? releaseReplyDelay : 0);
         var attempt = process.Acquire(cancellationToken: cancellation.Token);
 
         cancellation.Cancel();
 
+        Assert.True(group.RunUntil(() => group.Latest.State.Requests.Count == 2, Seconds(2.1)));
         Assert.ThrowsAny<OperationCanceledException>(() => group.Await(attempt));
-        group.RunFor(Seconds(3));
+        group.RunFor(Seconds(1));
         Assert.NotNull(group.Await(group.AddProcess().TryAcquire()));
+        Assert.False(kept.HandleLostToken.IsCancellationRequested);
     }
 
     [Fact]
-    public void Lock_whose_release_is_lost_expires_while_the_process_keeps_its_others()
+    public void Process_that_can_propose_nothing_releases_one_lock_and_keeps_the_other()
+    {
+        using var group = new SimulatedLocks();
+        var process = group.AddProcess();
+        var (released, kept) = (group.Await(process.Acquire("a")), group.Await(process.Acquire("b")));
+        process.LosesProposals = true;
+
+        _ = process.Release(released);
+
+        group.Await(group.AddProcess().Acquire("a"), maxSeconds: 0.6);
+        group.RunFor(Expiry * 2);
+        Assert.False(kept.HandleLostToken.IsCancellationRequested);
+    }
+
+    [Fact]
+    public void Lock_that_is_lost_before_its_result_arrives_is_not_handed_out()
+    {
+        using var group = new SimulatedLocks();
+        var process = group.AddProcess();
+        process.RequestTimeout = 2 * Expiry;
+        process.ExtraReplyDelay = command => Seconds(command is LockCommand.Acquire ? 15 : 0);
+        var attempt = process.TryAcquire();
+        group.RunFor(Seconds(1));       // a renewal brings the grant
+
+        process.LosesCommands = true;
+
+        Assert.Throws<RaftRequestException>(() => group.Await(attempt, maxSeconds: 16));
+    }
+
+    [Fact]
+    public void Waiter_whose_lease_is_lost_queues_again()
+    {
+        using var group = new SimulatedLocks();
+        var (holder, waiter) = (group.AddProcess(), group.AddProcess());
+        var (first, attempt) = (group.Await(holder.Acquire()), waiter.Acquire());
+        group.RunFor(Seconds(1));
+        waiter.LosesCommands = true;
+        group.RunFor(Expiry * 1.1);
+        Assert.Single(group.Latest.State.Requests);
+
+        waiter.LosesCommands = false;
+
+        Assert.True(group.RunUntil(() => group.Latest.State.Requests.Count == 2, Seconds(3.1)));
+        group.Await(holder.Release(first));
+        group.Await(attempt);
+    }
+
+    [Fact]
+    public void Revoked_lock_is_lost_alone_and_freed_after_about_a_lifetime()
+    {
+        using var group = new SimulatedLocks();
+        var process = group.AddProcess();
+        var (revoked, kept) = (group.Await(process.Acquire("a")), group.Await(process.Acquire("b")));
+        var revoke = new LeaseCommand.Revoke(group.Latest.State.Requests.Values.Single(one => one.Token == revoked.FencingToken).Key);
+        var next = group.AddProcess().Acquire("a");
+
+        _ = group.Cluster.GetNode<LockTable, LockCommand, LockResult>(group.Leader).ProposeAsync(new LockCommand.ForLeases(revoke));
+
+        Assert.True(group.RunUntil(() => revoked.HandleLostToken.IsCancellationRequested, Seconds(0.6)));
+        Assert.False(group.RunUntil(() => next.IsCompleted, Seconds(8.9)));
+        group.Await(next);
+        group.RunFor(Expiry * 2);
+        Assert.False(kept.HandleLostToken.IsCancellationRequested);
+    }
+
+    [Fact]
+    public void Lock_whose_release_is_lost_is_freed_while_the_process_keeps_its_others()
     {
         using var group = new SimulatedLocks();
         var process = group.AddProcess();
@@ -309,17 +400,18 @@ public sealed class FailureTests
     }
 
     [Fact]
-    public void Group_without_locks_writes_no_commands()
+    public void Group_without_locks_closes_the_lease_and_then_writes_no_commands()
     {
         using var group = new SimulatedLocks();
         var process = group.AddProcess();
         group.Await(process.Release(group.Await(process.Acquire())));
-        group.RunFor(Seconds(1));
+        Assert.True(group.RunUntil(() => group.Latest.State.Leases.Entries.IsEmpty, Expiry));
         var idle = group.Latest.State;
 
         group.RunFor(Expiry * 3);
 
         Assert.Same(idle, group.Latest.State);              // each command makes a new one
+        Assert.NotNull(group.Await(process.TryAcquire()));
     }
 
     [Theory]

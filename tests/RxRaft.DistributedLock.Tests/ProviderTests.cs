@@ -238,7 +238,7 @@ public sealed class ProviderTests
         var connection = new LockConnection(
             (command, token) => losesReleases && command is LockCommand.Release ? never.WaitAsync(token) : granted,
             _ => Task.CompletedTask, Observable.Never<Grant[]>());
-        var renewals = LeaseConnection.Create((_, _) => Task.FromResult<long[]>([]), connection.Propose, LockStateMachine.Instance, timers);
+        var renewals = new LeaseConnection((_, _) => Observable.Return(LeaseResult.Done), (_, _) => Observable.Return(LeaseResult.Done));
         var options = new LeaseOptions { Lifetime = lifetime ?? TimeSpan.FromHours(1) };
         var keeper = new LeaseKeeper(renewals, Guid.Empty, "test", options, renewalsPerLifetime: 3, timers);
         var metrics = new LockMetrics(meterFactory: null, NullLoggerFactory.Instance);

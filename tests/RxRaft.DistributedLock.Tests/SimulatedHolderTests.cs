@@ -135,25 +135,54 @@ public sealed class SimulatedHolderTests
 
     [Theory]
     [InlineData(true), InlineData(false)]
-    public void Follower_that_applies_nothing_blocks_a_lock_for_about_one_lifetime(bool waitsAlready)
+    public void Follower_that_applies_nothing_does_not_block_a_lock_unknowingly(bool waitsAlready)
     {
         using var cluster = Start();
         var client = cluster.AddClient("w1", Register);
         var first = cluster.Await(cluster.Invoke(client, AcquireAsync));
         var unhealthy = cluster.Nodes.First(node => node != (NodeId)cluster.Leader);
         if (!waitsAlready) cluster.FreezeStateMachine(unhealthy, TimeSpan.FromHours(1));
-        _ = cluster.Invoke(unhealthy, AcquireAsync);
+        var attempt = cluster.Invoke(unhealthy, AcquireAsync);
         cluster.RunFor(Seconds(2));
         if (waitsAlready) cluster.FreezeStateMachine(unhealthy, TimeSpan.FromHours(1));
         cluster.Await(cluster.Invoke(client, _ => first.DisposeAsync().AsTask()));
 
-        // The first turn waits for the grant that the follower never sees, and no later one for a new request of it.
+        if (waitsAlready)
+        {
+            var granted = cluster.Await(attempt, Seconds(1));       // from the reply to a renewal
+            _ = cluster.Invoke(unhealthy, _ => granted.DisposeAsync().AsTask());
+        }
+
+        // No turn waits for a new request of the follower.
+        for (var turn = 0; turn < 30; turn++)
+        {
+            var handle = cluster.Await(cluster.Invoke(client, AcquireAsync), Seconds(0.5));
+            cluster.RunFor(Seconds(1));
+            cluster.Await(cluster.Invoke(client, _ => handle.DisposeAsync().AsTask()));
+        }
+    }
+
+    [Fact]
+    public void Follower_with_a_lease_that_stops_applying_makes_only_one_request_whose_result_it_misses()
+    {
+        using var cluster = Start();
+        var client = cluster.AddClient("w1", Register);
+        cluster.RunFor(Seconds(3));
+        var unhealthy = cluster.Nodes.First(node => node != (NodeId)cluster.Leader);
+        var kept = cluster.Await(
+            cluster.Invoke(unhealthy, own => own.GetRequiredService<RaftLockProvider>().CreateLock("other").AcquireAsync().AsTask()));
+        cluster.FreezeStateMachine(unhealthy, TimeSpan.FromHours(1));
+        _ = cluster.Invoke(unhealthy, AcquireAsync);
+        cluster.RunFor(Seconds(2));
+
         for (var turn = 0; turn < 30; turn++)
         {
             var handle = cluster.Await(cluster.Invoke(client, AcquireAsync), turn == 0 ? Seconds(12) : Seconds(0.5));
             cluster.RunFor(Seconds(1));
             cluster.Await(cluster.Invoke(client, _ => handle.DisposeAsync().AsTask()));
         }
+
+        GC.KeepAlive(kept);
     }
 
     [Fact]

@@ -10,6 +10,8 @@ public sealed class StateMachineTests
     private static readonly TimeSpan Expiry = TimeSpan.FromSeconds(1);
     private static readonly LockStateMachine Machine = LockStateMachine.Instance;
     private static readonly LockCommand Expire = Machine.Wrap(new LeaseCommand.Expire());
+    private static readonly LeaseId Lease = new(Guid.Empty, -1);
+    private static readonly LockTable Opened = Apply(LockTable.Empty, Open(Lease));
 
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 50)];
 
@@ -27,11 +29,11 @@ public sealed class StateMachineTests
     [Fact]
     public void Held_locks_survive_a_restore_for_one_lifetime_but_are_not_renewed()
     {
-        var table = Apply(LockTable.Empty, Acquire(1, "a"), Acquire(2, "a"));
+        var table = Apply(Opened, Acquire(1, "a"), Acquire(2, "a"));
 
         var restored = Machine.ApplyRestore(table, isClone: false, new() { ElapsedTime = Expiry / 2 });
 
-        Assert.Equal([1, 2], GetMissing(restored, Renew(Guid.Empty, [new(1, 1), new(2, 0)])));
+        Assert.True(IsRefused(restored, Renew(Lease, seenToken: 1)));
         Assert.Equal(table.Requests, Machine.Apply(restored, Expire, new() { ElapsedTime = 1.49 * Expiry }).State.Requests);
         Assert.Empty(Machine.Apply(restored, Expire, new() { ElapsedTime = 1.5 * Expiry }).State.Requests);
     }
@@ -42,11 +44,12 @@ public sealed class StateMachineTests
     [InlineData(3_600, 60)]
     public void Restored_cluster_grants_nothing_while_holders_that_it_does_not_know_may_work(int lifetime, int pause)
     {
-        var earlier = Acquire(1, "a") with { Lifetime = lifetime * Expiry };
-        var backup = Apply(LockTable.Empty, earlier, new LockCommand.Release(earlier.Key, Expiry));
+        var earlier = new LeaseId(Guid.Empty, -2);
+        var backup = Apply(
+            LockTable.Empty, Open(earlier, lifetime * Expiry), Acquire(1, "a", lease: -2), Machine.Wrap(new LeaseCommand.Close(earlier)));
         var restored = Machine.ApplyRestore(Copy(Machine.StateSerializer, backup), isClone: false, default);
 
-        var waiting = Copy(Machine.StateSerializer, Apply(restored, Acquire(2, "b"), Renew(Guid.Empty, [new(2, 0)])));
+        var waiting = Copy(Machine.StateSerializer, Apply(restored, Open(Lease), Acquire(2, "b")));
         var (table, _) = Machine.Apply(waiting, Expire, new() { ElapsedTime = 100 * Expiry });      // it serves only now
 
         Assert.True(Machine.GetNextTimer(restored).IsSome);
@@ -57,7 +60,7 @@ public sealed class StateMachineTests
     [Fact]
     public void Operators_see_each_holder_with_the_number_of_its_waiters()
     {
-        var table = Apply(LockTable.Empty, Acquire(1, "a") with { Process = "web-1/Shop/7" }, Acquire(2, "a"));
+        var table = Apply(Opened, Acquire(1, "a"), Acquire(2, "a"));
 
         var holders = Assert.Single(LockStateMachine.Part.Describe(table, default(DateTimeOffset).AddSeconds(75)));
 
@@ -85,13 +88,13 @@ public sealed class StateMachineTests
             kinds.Add(result.GetType().Name);
         }
 
-        Assert.Equal(6, kinds.Count);
+        Assert.Equal(7, kinds.Count);
     }
 
     [Fact]
     public void Tokens_grow_after_each_restore_of_one_backup()
     {
-        var (backup, _) = Machine.Apply(LockTable.Empty, Acquire(1, "held"), new() { Term = new(3) });
+        var (backup, _) = Machine.Apply(Opened, Acquire(1, "held"), new() { Term = new(3) });
         var year2200 = (ulong)new DateTimeOffset(2200, 1, 1, 0, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds();
 
         var tokens = new[] { 3ul, year2200, year2200 + 1 }
@@ -104,24 +107,24 @@ public sealed class StateMachineTests
     [Fact]
     public void Holder_from_a_lost_history_renews_neither_its_old_place_in_the_queue_nor_its_new_grant()
     {
-        var backup = Apply(LockTable.Empty, Acquire(1, "a"), Acquire(2, "a"));
-        var release = new LockCommand.Release(new(Guid.Empty, 1), Expiry);
-        var renew = Renew(Guid.Empty, Apply(backup, release).GetGrants(Guid.Empty));
+        var backup = Apply(Opened, Acquire(1, "a"), Acquire(2, "a"));
+        var release = new LockCommand.Release(new(Guid.Empty, 1));
+        var renew = Renew(Lease, seenToken: Assert.Single(Apply(backup, release).GetGrants(Guid.Empty)).Token);
         var restored = new ApplyContext { Term = new(7) };
 
-        Assert.Empty(GetMissing(Apply(backup, release), renew));
-        Assert.Equal([2], GetMissing(backup, renew, restored));
-        Assert.Equal([2], GetMissing(Machine.Apply(backup, release, restored).State, renew, restored));
+        Assert.False(IsRefused(Apply(backup, release), renew));
+        Assert.True(IsRefused(backup, renew, restored));
+        Assert.True(IsRefused(Copy(Machine.StateSerializer, Machine.Apply(backup, release, restored).State), renew, restored));
     }
 
     [Fact]
     public void Process_with_a_token_above_the_counter_gets_nothing_until_the_term_has_passed_it()
     {
-        var table = Apply(LockTable.Empty, Acquire(1, "a"));
+        var table = Apply(Opened, Acquire(1, "a"));
         var acquire = Acquire(3, "b") with { SeenToken = 5_500 };
 
-        Assert.Empty(GetMissing(table, Renew(Guid.Empty, [new Grant(1, 1)], seenToken: 1)));
-        Assert.Equal([1], GetMissing(table, Renew(Guid.Empty, [new Grant(1, 1)], seenToken: 2)));
+        Assert.False(IsRefused(table, Renew(Lease, seenToken: 1)));
+        Assert.True(IsRefused(table, Renew(Lease, seenToken: 2)));
         var rejected = Assert.IsType<LockResult.Rejected>(Machine.Apply(table, acquire, new() { Term = new(5) }).Result);
         Assert.EndsWith("at least 6", rejected.Reason, StringComparison.Ordinal);
         Assert.Equal(new LockResult.Granted(6_001), Machine.Apply(table, acquire, new() { Term = new(6) }).Result);
@@ -130,30 +133,47 @@ public sealed class StateMachineTests
     [Fact]
     public void Wrong_token_of_one_process_changes_nothing_for_the_others()
     {
-        var before = Apply(LockTable.Empty, Acquire(1, "a"), Acquire(2, "a"));
+        var other = Lease with { Holder = GetClient(1) };
+        var before = Apply(Opened, Acquire(1, "a"), Acquire(2, "a"), Open(other));
         var acquire = Acquire(1, "b") with { Key = new(GetClient(1), 1), SeenToken = long.MaxValue };
+        var open = Machine.Wrap(new LeaseCommand.Open(other with { Number = -2 }, Expiry, "", SeenToken: long.MaxValue));
 
-        var after = Apply(before, acquire, Renew(GetClient(1), [], seenToken: long.MaxValue));
+        var after = Apply(before, acquire, Renew(other, seenToken: long.MaxValue), open);
 
         Assert.Equal(before, after);
+    }
+
+    [Fact]
+    [Trait(Category.Name, Category.Slow)]
+    public void Ten_thousand_processes_have_a_hundred_thousand_waiters_and_no_more()
+    {
+        var holders = Enumerable.Range(1, 10_000).Select(number => new Guid(number, 0, 0, new byte[8])).ToList();
+        var table = Apply(LockTable.Empty, [.. holders.Select(holder => Open(new(holder, -1)))]);
+        var requests = from number in Enumerable.Range(1, 10) from holder in holders select new LeaseId(holder, number);
+        table = Copy(Machine.StateSerializer, Apply(table, [.. requests.Select(key => Acquire(1, "a") with { Key = key })]));
+
+        Assert.True(IsRefused(table, Open(Lease)));
+        Assert.IsType<LockResult.Rejected>(Machine.Apply(table, Acquire(1, "b") with { Key = new(holders[0], 11) }, default).Result);
+        table = Apply(table, Machine.Wrap(new LeaseCommand.Close(new(holders[0], -1))));
+        Assert.Equal((99_990, 1), (table.Requests.Count, table.GetGrants(holders[1]).Length));
     }
 
     [Fact]
     public void State_is_bounded_and_forgets_free_locks()
     {
         var small = new LockStateMachine(maxRequests: 2);
-        var table = LockTable.Empty;
+        var table = Apply(Opened, SetDeadline(Lease, Expiry));
         foreach (var number in Enumerable.Range(1, 5))
         {
             (table, _) = small.Apply(table, Acquire(number, $"{number}"), default);
-            (table, _) = small.Apply(table, new LockCommand.Release(new(Guid.Empty, -number), Expiry), default);
+            (table, _) = small.Apply(table, new LockCommand.Release(new(Guid.Empty, -number)), default);
         }
 
-        Assert.Equal(2, table.Requests.Count);
+        Assert.Equal((2, 2), (table.Requests.Count, table.Leases.Claims.Count));
         Assert.IsType<LockResult.Rejected>(small.Apply(table, Acquire(9, "a"), default).Result);
         Assert.IsType<LockResult.Rejected>(Machine.Apply(table, Acquire(9, new('x', 257)), default).Result);
         (table, _) = small.Apply(table, Expire, new() { ElapsedTime = Expiry });
-        Assert.Equal((0, 0), (table.Requests.Count, table.Queues.Count));
+        Assert.Equal((0, 0, 0, 0), (table.Requests.Count, table.Queues.Count, table.Leases.Claims.Count, table.Leases.Entries.Count));
         Assert.True(small.GetNextTimer(table).IsNone);
     }
 
@@ -165,8 +185,8 @@ public sealed class StateMachineTests
         for (var number = 1; number <= 60; number++)
         {
             var context = new ApplyContext { ElapsedTime = number * Expiry / 20 };
-            (table, _) = small.Apply(table, Expire, context);
-            (table, var result) = small.Apply(table, Acquire(number, $"{number}"), context);
+            foreach (var command in OpenSilent(-number, Expiry).Prepend(Expire)) (table, _) = small.Apply(table, command, context);
+            (table, var result) = small.Apply(table, Acquire(number, $"{number}", lease: -number), context);
             if (result is not LockResult.Rejected) accepted++;
             Assert.InRange(table.Requests.Count, 1, 5);
         }
@@ -175,19 +195,19 @@ public sealed class StateMachineTests
     }
 
     [Fact]
-    public void Request_with_an_earlier_deadline_makes_the_expiry_check_earlier()
+    public void Lease_with_an_earlier_deadline_makes_the_expiry_check_earlier()
     {
-        var table = Apply(LockTable.Empty, Acquire(1, "a") with { Lifetime = 9 * Expiry });
+        var table = Apply(LockTable.Empty, OpenSilent(1, 9 * Expiry));
 
         Assert.Equal(9 * Expiry, table.Leases.NextCheck);
-        Assert.Equal(Expiry, Apply(table, Acquire(2, "b"), Acquire(3, "c") with { Lifetime = 5 * Expiry }).Leases.NextCheck);
+        Assert.Equal(Expiry, Apply(table, [.. OpenSilent(2, Expiry), .. OpenSilent(3, 5 * Expiry)]).Leases.NextCheck);
     }
 
     [Fact]
     public void Expiry_check_keeps_a_renewed_request_and_does_not_run_again()
     {
-        var renew = Renew(Guid.Empty, [new Grant(1, 1)]);
-        var (renewed, _) = Machine.Apply(Apply(LockTable.Empty, Acquire(1, "a")), renew, new() { ElapsedTime = Expiry / 2 });
+        var silent = Apply(Opened, Acquire(1, "a"), SetDeadline(Lease, Expiry));
+        var (renewed, _) = Machine.Apply(silent, Renew(Lease, seenToken: 1), new() { ElapsedTime = Expiry / 2 });
 
         var (after, _) = Machine.Apply(renewed, Expire, new() { ElapsedTime = renewed.Leases.NextCheck });
 
@@ -196,9 +216,9 @@ public sealed class StateMachineTests
     }
 
     [Fact]
-    public void Pause_between_expiry_checks_grows_with_the_requests_and_survives_a_snapshot()
+    public void Pause_between_expiry_checks_grows_with_the_leases_and_survives_a_snapshot()
     {
-        var table = Apply(LockTable.Empty, [.. Enumerable.Range(1, 1_000).Select(number => Acquire(number, $"{number}"))]);
+        var table = Apply(LockTable.Empty, [.. Enumerable.Range(1, 1_000).SelectMany(number => OpenSilent(number, Expiry))]);
         var now = Expiry - TimeSpan.FromTicks(1);
 
         var (after, _) = Machine.Apply(table, Expire, new() { ElapsedTime = now });
@@ -217,16 +237,25 @@ public sealed class StateMachineTests
     private static LockTable Apply(LockTable table, params LockCommand[] commands) =>
         commands.Aggregate(table, (current, command) => Machine.Apply(current, command, default).State);
 
-    private static long[] GetMissing(LockTable table, LockCommand renew, ApplyContext context = default) =>
-        [.. Machine.Unwrap(Machine.Apply(table, renew, context).Result).Refused];
+    private static bool IsRefused(LockTable table, LockCommand renew, ApplyContext context = default) =>
+        Machine.Unwrap(Machine.Apply(table, renew, context).Result).Refusal is not null;
 
-    private static LockCommand Renew(Guid holder, Grant[] known, long seenToken = 0) =>
-        Machine.Wrap(new LeaseCommand.Renew(holder, new(known.Select(grant => new LeaseClaim(grant.Number, grant.Token))), seenToken));
+    private static LockCommand Open(LeaseId lease, TimeSpan? lifetime = null) =>
+        Machine.Wrap(new LeaseCommand.Open(lease, lifetime ?? Expiry, "web-1/Shop/7", SeenToken: 0));
+
+    private static LockCommand[] OpenSilent(long lease, TimeSpan lifetime) =>
+        [Open(new(Guid.Empty, lease), lifetime), SetDeadline(new(Guid.Empty, lease), lifetime)];
+
+    private static LockCommand SetDeadline(LeaseId lease, TimeSpan remaining) =>
+        Machine.Wrap(new LeaseCommand.SetDeadlines(Prelude.Array(new SilentLease(lease, Version: 0, remaining))));
+
+    private static LockCommand Renew(LeaseId lease, long seenToken) =>
+        Machine.Wrap(new LeaseCommand.Renew(lease, KnownToken: 0, Released: default, seenToken));
 
     private static Guid GetClient(int number) => new(number % 3, 0, 0, new byte[8]);
 
-    private static LockCommand.Acquire Acquire(int number, string name) =>
-        new(new(Guid.Empty, number), new(name, LockMode.Exclusive), Expiry, Waits: true);
+    private static LockCommand.Acquire Acquire(int number, string name, long lease = -1) =>
+        new(new(Guid.Empty, number), new(name, LockMode.Exclusive), lease, Waits: true);
 
     private static T Copy<T>(ISerializer<T> serializer, T value)
     {
@@ -242,12 +271,18 @@ public sealed class StateMachineTests
             : table.Requests.Keys.ElementAt(random.NextInt(table.Requests.Count));
         var mode = (LockMode)random.NextInt(3);
         var target = new LockTarget(random.NextBool(0.8) ? "a" : "b", mode, mode != LockMode.Semaphore ? 1 : random.NextBool(0.9) ? 2 : 3);
-        return random.NextInt(11) switch
+        var (leases, unused) = (table.Leases.Entries, new LeaseId(GetClient(number), -number));
+        var lease = leases.IsEmpty || random.NextBool(0.05) ? unused : leases.Keys.ElementAt(random.NextInt(leases.Count));
+        var token = random.NextBool(0.5) ? 0 : Math.Max(0, (leases.GetValueOrDefault(lease)?.LastToken ?? 0) + random.NextInt(3) - 1);
+        var released = Prelude.Array(known.Number, known.Number - 3);
+        return random.NextInt(28) switch
         {
-            < 5 => new LockCommand.Acquire(new(GetClient(number), number), target, Expiry, Waits: random.NextBool(0.7)),
-            < 8 => new LockCommand.Release(known, Expiry),
-            < 9 => Renew(known.Holder, [new Grant(known.Number, 0), new Grant(known.Number - 3, 0)]),
-            < 10 => Machine.Wrap(new LeaseCommand.SetDeadlines(Prelude.Array(new SilentLease(known, Version: 0, Expiry / 2)))),
+            var kind when leases.IsEmpty || (kind < 3 && leases.Count < 5) => Open(random.NextBool(0.9) ? unused : lease),
+            < 13 => new LockCommand.Acquire(lease with { Number = number }, target, lease.Number, Waits: random.NextBool(0.7)),
+            < 19 => new LockCommand.Release(known),
+            < 22 => Machine.Wrap(new LeaseCommand.Renew(lease, token, released, SeenToken: token)),
+            < 23 => Machine.Wrap(random.NextBool(0.7) ? new LeaseCommand.Release(lease, released) : new LeaseCommand.Close(lease)),
+            < 26 => SetDeadline(lease, Expiry / 2),
             _ => Expire,
         };
     }
@@ -303,46 +338,65 @@ public sealed class StateMachineTests
         public (LockTable State, LockResult Result) Apply(LockTable state, LockCommand command)
         {
             var (all, counter, now) = (state.Requests.Values.ToList(), state.Leases.LastToken, GetTime(state));
-            var deadlines = state.Leases.Entries.ToDictionary(lease => lease.Key, lease => lease.Value.Deadline);
-            var required = state.Leases.Entries.ToDictionary(lease => lease.Key, lease => lease.Value.RequiredToken);
+            var leases = state.Leases.Entries.ToDictionary();
+            var owners = state.Leases.Claims.ToDictionary(claim => claim.Key, claim => claim.Key with { Number = claim.Value.Lease });
             var result = command switch
             {
                 LockCommand.Acquire acquire => Acquire(acquire),
-                LockCommand.Release(var key, _) => Release(key),
-                LockCommand.ForLeases(LeaseCommand.Renew(var holder, var claims, _)) => Renew(holder, claims),
-                LockCommand.ForLeases(LeaseCommand.SetDeadlines(var silent)) => SetDeadline(silent[0]),
-                _ => Expire(),
+                LockCommand.Release(var key) => Release(key),
+                _ => new LockResult.OfLeases(((LockCommand.ForLeases)command).Command switch
+                {
+                    LeaseCommand.Open open => Open(open),
+                    LeaseCommand.Renew renew => Renew(renew),
+                    LeaseCommand.Release(var lease, var numbers) => GiveUp(lease, numbers),
+                    LeaseCommand.Close(var lease) => End([lease]),
+                    LeaseCommand.SetDeadlines(var silent) => SetDeadline(silent[0]),
+                    _ => End([.. leases.Keys.Where(id => leases[id].Deadline <= now).OrderBy(id => (leases[id].Deadline, id))]),
+                }),
             };
-            var leases = all.ToImmutableSortedDictionary(request => request.Key, request => new LeaseEntry(
-                Expiry, deadlines.GetValueOrDefault(request.Key, now + Expiry), Process: "", Since: default, FirstToken: request.Token,
-                LastToken: request.Token, RequiredToken: required.GetValueOrDefault(request.Key)));
-            return (LockTable.FromSnapshot(new(new() { LastToken = counter, Entries = leases }, [.. all])), result);
+            var table = new LeaseTable
+            {
+                LastToken = counter,
+                Entries = leases.ToImmutableSortedDictionary(
+                    lease => lease.Key, lease => lease.Value with { Claims = [.. GetRequests(lease.Key).Select(ToClaim)] }),
+                Claims = all.ToImmutableSortedDictionary(
+                    one => one.Key, one => new ClaimEntry(owners[one.Key].Number, ToClaim(one), default)),
+            };
+            return (LockTable.FromSnapshot(new(table, [.. all])), result);
+
+            static LeaseClaim ToClaim(LockRequest one) => new(one.Key.Number, Version: Math.Max(one.Arrival, one.Token), one.Token);
+
+            List<LockRequest> GetRequests(LeaseId lease) => [.. all.Where(one => owners[one.Key] == lease).OrderBy(ToClaim)];
+
+            long Count(LeaseId key) => (leases[owners[key]] = leases[owners[key]] with { LastToken = ++counter }).LastToken;
 
             List<LockRequest> GetQueue(LockTarget target) =>
-                [.. all.Where(other => other.Target?.GetQueueName() == target.GetQueueName()).OrderBy(other => other.Arrival)];
+                [.. all.Where(other => other.Target.GetQueueName() == target.GetQueueName()).OrderBy(other => other.Arrival)];
 
             static bool Fits(LockTarget target, List<LockRequest> earlier) => target.Mode == LockMode.Shared
-                ? earlier.All(other => other.Target!.Mode == LockMode.Shared)
+                ? earlier.All(other => other.Target.Mode == LockMode.Shared)
                 : earlier.Count < target.MaxCount;
 
             LockResult Acquire(LockCommand.Acquire acquire)
             {
                 var (queue, count) = (GetQueue(acquire.Target), acquire.Target.MaxCount);
+                var lease = acquire.Key with { Number = acquire.Lease };
+                if (!leases.ContainsKey(lease)) return new LockResult.NoLease();
                 if (all.Any(other => other.Key == acquire.Key)) return new LockResult.Refused();
-                if (queue.Find(other => other.Target!.MaxCount != count)?.Target is { MaxCount: var used })
+                if (queue.Find(other => other.Target.MaxCount != count)?.Target is { MaxCount: var used })
                     return new LockResult.Rejected($"It is in use with a maxCount of {used}, not {count}: use the same in all processes");
 
                 var fits = Fits(acquire.Target, queue);
                 if (!fits && !acquire.Waits) return new LockResult.Refused();
 
-                all.Add(new(acquire.Key, acquire.Target, ++counter, fits ? counter : 0, HasWaited: !fits));
+                owners[acquire.Key] = lease;
+                all.Add(new(acquire.Key, acquire.Target, Count(acquire.Key), fits ? counter : 0, HasWaited: !fits));
                 return fits ? new LockResult.Granted(counter) : new LockResult.Queued();
             }
 
             LockResult Release(LeaseId key)
             {
-                if (all.Any(request => request.Key == key)) Remove([.. all.Where(request => request.Key == key && request.Target != null)]);
-                else all.Add(new(key, Target: null, Arrival: 0));
+                Remove([.. all.Where(request => request.Key == key)]);
                 var granted = all.Where(request => request.Token > state.Leases.LastToken && request.Key.Holder == key.Holder);
                 return new LockResult.Released
                 {
@@ -350,38 +404,51 @@ public sealed class StateMachineTests
                 };
             }
 
-            LockResult Renew(Guid holder, Arr<LeaseClaim> claims)
-            {
-                var (refused, outdated) = (new List<long>(), new List<long>());
-                foreach (var (number, token) in claims)
-                {
-                    var key = new LeaseId(holder, number);
-                    if (!required.TryGetValue(key, out var requiredToken)) refused.Add(number);
-                    else if (token < requiredToken) outdated.Add(number);
-                    else (deadlines[key], required[key]) = (TimeSpan.MaxValue, all.Single(request => request.Key == key).Token);
-                }
+            LeaseResult Open(LeaseCommand.Open open) => leases.TryAdd(open.Lease, new(Expiry, open.Process, Since: default, counter))
+                ? LeaseResult.Done
+                : new() { Refusal = "A lease needs a new id, and a lifetime from 1 s to 1 h" };
 
-                return new LockResult.OfLeases(new() { Refused = new(refused), Outdated = new(outdated) });
+            LeaseResult Renew(LeaseCommand.Renew renew)
+            {
+                var (id, known, released, seen) = renew;
+                if (!leases.TryGetValue(id, out var before) || seen > before.LastToken)
+                    return new() { Refusal = "the cluster has ended it, an operator has revoked it, or a backup was restored" };
+
+                // What the releases grant is left to the next reply.
+                var changes = GetRequests(id).Select(ToClaim).Where(one => one.Version > known && !released.Contains(one.Number)).ToList();
+                GiveUp(id, released);
+                var isOutdated = changes.Count > 0 && known < before.RequiredToken;
+                if (!isOutdated)
+                    leases[id] = leases[id] with { Deadline = TimeSpan.MaxValue, RequiredToken = changes.LastOrDefault().Version };
+                return new() { IsOutdated = isOutdated, Changes = new(changes), Gone = released };
             }
 
-            LockResult SetDeadline(SilentLease silent)
+            LeaseResult GiveUp(LeaseId lease, Arr<long> numbers)
             {
-                if (deadlines.GetValueOrDefault(silent.Id) == TimeSpan.MaxValue) deadlines[silent.Id] = now + silent.Remaining;
-                return new LockResult.OfLeases(LeaseResult.Done);
+                Remove([.. numbers.AsEnumerable().SelectMany(number => GetRequests(lease).Where(one => one.Key.Number == number))]);
+                return LeaseResult.Done;
             }
 
-            LockResult Expire()
+            LeaseResult SetDeadline(SilentLease silent)
             {
-                Remove([.. all.Where(request => deadlines[request.Key] <= now).OrderBy(request => (deadlines[request.Key], request.Key))]);
-                return new LockResult.OfLeases(LeaseResult.Done);
+                if (leases.GetValueOrDefault(silent.Id) is { } lease && lease.Deadline == TimeSpan.MaxValue)
+                    leases[silent.Id] = lease with { Deadline = now + silent.Remaining };
+                return LeaseResult.Done;
+            }
+
+            LeaseResult End(List<LeaseId> ended)
+            {
+                Remove([.. ended.SelectMany(GetRequests)]);
+                ended.ForEach(lease => leases.Remove(lease));
+                return LeaseResult.Done;
             }
 
             void Remove(List<LockRequest> ended)
             {
                 all.RemoveAll(ended.Contains);
-                foreach (var queue in ended.Where(request => request.Target != null).Select(request => GetQueue(request.Target!)))
-                    foreach (var waiter in queue.Where((request, place) => request.Token == 0 && Fits(request.Target!, queue[..place])))
-                        all[all.IndexOf(waiter)] = waiter with { Token = ++counter };
+                foreach (var queue in ended.Select(request => GetQueue(request.Target)))
+                    foreach (var waiter in queue.Where((request, place) => request.Token == 0 && Fits(request.Target, queue[..place])))
+                        all[all.IndexOf(waiter)] = waiter with { Token = Count(waiter.Key) };
             }
         }
     }

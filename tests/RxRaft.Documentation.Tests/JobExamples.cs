@@ -48,7 +48,7 @@ public sealed class JobExamples
         // example
         services.AddRaftClient(section)     // or AddRaft
             .AddJob<NightlyReport>("report", "0 3 * * *", TimeZoneInfo.FindSystemTimeZoneById("Europe/Berlin"))
-            .AddSingletonService<Sweeper>("sweeper");
+            .AddSingletonService<Sweeper>("sweeper", work => work.ProgressTimeout = TimeSpan.FromMinutes(1));
         // end
     }
 
@@ -59,12 +59,16 @@ public sealed class JobExamples
             reports.WriteAsync(run.Occurrence, run.FencingToken, cancellationToken);
     }
 
-    internal sealed class Sweeper(Reports reports, TimeProvider time) : ISingletonService
+    internal sealed class Sweeper(Reports reports, TimeProvider time, WorkContext context) : ISingletonService
     {
         public async Task ExecuteAsync(long fencingToken, CancellationToken cancellationToken)
         {
             using var timer = new PeriodicTimer(TimeSpan.FromSeconds(5), time);
-            while (await timer.WaitForNextTickAsync(cancellationToken)) reports.Sweep(fencingToken);
+            while (await timer.WaitForNextTickAsync(cancellationToken))
+            {
+                reports.Sweep(fencingToken);
+                context.ReportProgress();
+            }
         }
     }
     // end

@@ -110,6 +110,29 @@ public sealed class PartExamples
         Assert.Empty(cluster.Await(client.ReadStateAsync()).Unsent.Items);
     }
 
+    [Fact]
+    public void Part_raises_an_alarm_of_its_own()
+    {
+        var section = builder.Configuration.GetSection("None");
+        var options = SimulatedClusterOptions.Create(nodes: 1, seed: 1).WithServices((_, services) =>
+        {
+            // example
+            services.AddRaft(section).AddPart(
+                new RaftPart<ImmutableDictionary<string, long>, Deposit, long>("bank", new Bank()),
+                part => part.AddAlarm(new("BankIsFull"), states => states.Select(bank => bank.Count > 100 ? "Close old accounts" : null)));
+            // end
+        });
+        using var cluster = new SimulatedCluster(options, new TestScheduler()).Start();
+        cluster.RunFor(TimeSpan.FromSeconds(5));
+        var client = cluster.Invoke(
+            cluster.Nodes[0], services => services.GetRequiredService<IRaftClient<ImmutableDictionary<string, long>, Deposit, long>>());
+
+        for (var i = 0; i <= 100; i++) cluster.Await(client.ProposeAsync(new($"account {i}", 1)));
+        cluster.RunFor(TimeSpan.FromSeconds(3));
+
+        Assert.Contains(cluster[cluster.Nodes[0]].Status.Alarms, alarm => alarm.Kind.Name == "BankIsFull");
+    }
+
     private static HostApplicationBuilder CreateBuilder(string address)
     {
         string[] settings =

@@ -46,6 +46,36 @@ public sealed class WorkerExamples
         Assert.Equal((16, 8, 2), (index.Tokens.Count, due.Count, addresses.Length));
     }
 
+    [Fact]
+    public void Work_that_hangs_is_started_again_after_its_progress_timeout()
+    {
+        var options = SimulatedClusterOptions.Create(nodes: 1, seed: 1)
+            .WithServices((_, node) => node.AddRaft(section).AddWorkers(), failOnExceptions: false);
+        using var cluster = new SimulatedCluster(options, new TestScheduler()).Start();
+        var index = new SearchIndex();
+        cluster.Invoke(cluster.Nodes[0], services => { _ = IndexAsync(services.GetRequiredService<RaftWorkers>(), index, default); });
+
+        cluster.RunFor(TimeSpan.FromSeconds(55));
+        Assert.Equal(16, index.BatchesBegun);
+        cluster.RunFor(TimeSpan.FromSeconds(15));
+        Assert.Equal(32, index.BatchesBegun);
+    }
+
+    private static async Task IndexAsync(RaftWorkers workers, SearchIndex index, CancellationToken stoppingToken)
+    {
+        // example
+        var group = workers.Join("indexers", partitions: 16, configure: work => work.ProgressTimeout = TimeSpan.FromMinutes(1));
+        await group.RunWhileOwnerAsync(async (partition, context, stop) =>
+        {
+            while (true)
+            {
+                await index.ReadBatchAsync(partition.Number, partition.FencingToken, stop);
+                context.ReportProgress();
+            }
+        }, stoppingToken);
+        // end
+    }
+
     // example
     private sealed class Indexer(RaftWorkers workers, SearchIndex index) : BackgroundService
     {
@@ -58,6 +88,15 @@ public sealed class WorkerExamples
     private sealed class SearchIndex
     {
         public Dictionary<int, long> Tokens { get; } = [];
+
+        public int BatchesBegun { get; private set; }
+
+        public Task ReadBatchAsync(int partition, long fencingToken, CancellationToken stop)
+        {
+            BatchesBegun++;
+            Tokens[partition] = fencingToken;
+            return new TaskCompletionSource().Task.WaitAsync(stop);
+        }
 
         public Task FollowAsync(int partition, long fencingToken, CancellationToken stop)
         {

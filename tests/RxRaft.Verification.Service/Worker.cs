@@ -71,7 +71,7 @@ internal sealed class Worker(
     {
         await using var group = workers.Join("verification", configuration.GetValue<int>("Partitions"));
         var partitions = group.RunWhileOwnerAsync(
-            (partition, stop) => WorkAsync($"{partition.Number}", partition.FencingToken, int.MaxValue, stop), stoppingToken);
+            (partition, context, stop) => WorkAsync($"{partition.Number}", context, int.MaxValue, stop), stoppingToken);
         await foreach (var ended in Task.WhenEach(partitions, UseLockAsync(stoppingToken), FollowSettingsAsync(stoppingToken)))
             if (!ended.IsCanceled) await ended;
     }
@@ -99,19 +99,20 @@ internal sealed class Worker(
         while (true)
         {
             await using var handle = await locks.CreateLock("lock").AcquireAsync(cancellationToken: stopping);
-            await WorkAsync("lock", handle.FencingToken, StepsUnderLock, handle.HandleLostToken);
+            await WorkAsync("lock", new(handle.FencingToken), StepsUnderLock, handle.HandleLostToken);
         }
     }
 
     /// <summary>Begins and ends with a write, so that the store sees the whole time of the work.</summary>
-    private async Task WorkAsync(string resource, long token, int steps, CancellationToken stop)
+    private async Task WorkAsync(string resource, WorkContext context, int steps, CancellationToken stop)
     {
         using var timer = new PeriodicTimer(Step);
-        await WriteAsync(resource, token);
+        await WriteAsync(resource, context.FencingToken);
         for (var step = 0; step < steps && !stop.IsCancellationRequested; step++)
         {
             await timer.WaitForNextTickAsync(CancellationToken.None);
-            await WriteAsync(resource, token);
+            await WriteAsync(resource, context.FencingToken);
+            context.ReportProgress();
         }
     }
 

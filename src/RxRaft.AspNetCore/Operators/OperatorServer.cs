@@ -76,6 +76,7 @@ internal sealed partial class OperatorServer(
 
         // Kestrel would log each probe. Its errors still reach the log of the application.
         builder.Logging.AddProvider(new ParentLoggers(loggers)).AddFilter("Microsoft", LogLevel.Warning);
+        if (services.GetService<RaftSettings>() is { } settings) builder.Services.AddSingleton(settings);
         builder.Services.AddSingleton<IHostLifetime, NoSignals>()
             .Configure<HostOptions>(own => own.ShutdownTimeout = TimeSpan.FromSeconds(1))
             .AddSingleton(services.GetRequiredService<RaftOperations>())

@@ -1,25 +1,30 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.ExceptionServices;
 using System.Threading;
 using System.Threading.Tasks;
 
 namespace RxRaft.Hosting;
 
-/// <summary>One lease of a <see cref="LeaseKeeper"/>. Thread-safe. Calls after its end do nothing.</summary>
+/// <summary>One claim on the lease of a <see cref="LeaseKeeper"/>. Thread-safe. Calls after its end do nothing.</summary>
 [Experimental("RXRAFT002")]
 public sealed class LeaseHandle : IDisposable
 {
     private readonly LeaseKeeper keeper;
+    private readonly TaskCompletionSource<bool> attached;
 
-    internal LeaseHandle(LeaseKeeper keeper, LeaseId id, Action<long> onHeld, Action<string> onLost) =>
+    internal LeaseHandle(LeaseKeeper keeper, LeaseId id, Action<long> onHeld, Action<string> onLost)
+    {
         (this.keeper, Id, OnHeld, OnLost) = (keeper, id, onHeld, onLost);
+        attached = new(keeper.CanBlock ? TaskCreationOptions.RunContinuationsAsynchronously : TaskCreationOptions.None);
+    }
 
-    /// <summary>The id for the command that calls <see cref="LeaseTable.Grant"/>.</summary>
+    /// <summary>The id for the command that calls <see cref="LeaseTable.Attach"/>.</summary>
     public LeaseId Id { get; }
 
-    /// <summary>Cancelled when the lease is lost. If it is held, that happens before the cluster lets it expire.</summary>
+    /// <summary>Cancelled when the claim is lost. That happens before the cluster gives it to another process.</summary>
     /// <remarks>
     /// Reading this property checks the clock, because after a pause of the process its caller may run before the timer does. Callbacks
-    /// run on a thread of their own. Keep them short: after 20 ms, those of other leases move to the thread pool, which may be late.
+    /// run on a thread of their own. Keep them short: after 20 ms, those of other claims move to the thread pool, which may be late.
     /// </remarks>
     public CancellationToken Lost
     {
@@ -31,6 +36,12 @@ public sealed class LeaseHandle : IDisposable
     }
 
     internal CancellationTokenSource LostSource { get; } = new();
+
+    /// <summary>The id of its lease, once that is open.</summary>
+    internal LeaseId Lease { get; set; }
+
+    /// <summary>Why its lease could not be opened; null unless that has happened.</summary>
+    internal Exception? Failure { get; set; }
 
     /// <summary>What it protects; null if its owner has not said so.</summary>
     internal string? Resource { get; init; }
@@ -45,24 +56,38 @@ public sealed class LeaseHandle : IDisposable
     /// <summary>Set within a step of the keeper, a moment before the token is cancelled.</summary>
     internal bool IsLost { get; set; }
 
-    internal bool IsAbandoned { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+    /// <summary>Returns the id of the lease for <see cref="LeaseTable.Attach"/>. It waits only if the process has had none.</summary>
+    /// <exception cref="RaftRequestException">The cluster has not opened the lease, or the claim is lost already.</exception>
+    /// <exception cref="InvalidOperationException">The cluster refuses a lease to this process. The message says what to do.</exception>
+    /// <exception cref="ObjectDisposedException">The node or the client has ended.</exception>
+    /// <exception cref="OperationCanceledException">The wait was cancelled.</exception>
+    public async Task<LeaseId> WaitForLeaseAsync(CancellationToken cancellationToken)
+    {
+        if (await attached.Task.WaitAsync(cancellationToken).ConfigureAwait(false)) return Lease;
 
-    /// <summary>Begins the renewals. Call it when the cluster has answered that it has granted the lease.</summary>
-    public void Confirm() => keeper.Step(new LeaseInput.Confirmed(Id.Number));
+        if (Failure is not null) ExceptionDispatchInfo.Throw(Failure);
+        throw new RaftRequestException(RequestFailure.Unavailable, "The cluster has not opened the lease of this process in time");
+    }
 
-    /// <summary>Asks for the call of <c>onHeld</c>, which follows once the lease is confirmed and has half of its time left.</summary>
-    /// <param name="fencingToken">The lease's latest token, or 0. Call this method for each new token, or the lease expires.</param>
-    /// <remarks>Until it is held, a lease is lost only when the cluster says so. That lets a waiter keep its place in an outage.</remarks>
+    /// <summary>Asks for the call of <c>onHeld</c>, which follows as soon as the lease has half of its time left.</summary>
+    /// <param name="fencingToken">The token that the cluster has issued to this claim.</param>
+    /// <remarks>Without this call, the keeper learns of the token with its next renewal.</remarks>
     public void Hold(long fencingToken) => keeper.Step(new LeaseInput.Wanted(Id.Number, fencingToken));
 
-    /// <summary>Renews a confirmed lease now, for a caller that cannot wait for the next regular renewal.</summary>
-    /// <exception cref="RaftRequestException">The cluster has not answered in time.</exception>
-    /// <exception cref="OperationCanceledException">The wait was cancelled.</exception>
-    public Task RenewAsync(CancellationToken cancellationToken) => keeper.RenewAsync(Id.Number, cancellationToken);
+    /// <summary>Loses the claim at the next renewal. For finalizers: it waits for nothing.</summary>
+    public void Abandon() => keeper.Abandon(Id.Number);
 
-    /// <summary>Loses the lease at the next renewal. For finalizers: it only sets a flag.</summary>
-    public void Abandon() => IsAbandoned = true;
-
-    /// <summary>Ends the renewals, without cancelling <see cref="Lost"/>. The lease expires, unless a command removes it before.</summary>
+    /// <summary>Gives the claim up, without cancelling <see cref="Lost"/>. The next renewal ends it, if the cluster still has it.</summary>
     public void Dispose() => keeper.Remove(this);
+
+    /// <summary>Says after the disposal that the cluster does not have the claim. The next renewal then need not name it.</summary>
+    public void ConfirmRelease() => keeper.Step(new LeaseInput.Forgotten(Id.Number));
+
+    internal void EndWait(bool isOpen) => attached.TrySetResult(isOpen);
+
+    /// <summary>Says that the process has seen all grants to its lease up to a token: see <see cref="LeaseTable.Notify"/>.</summary>
+    internal void Acknowledge(long token) => keeper.Step(new LeaseInput.Acknowledged(Id.Number, token));
 }
+
+/// <summary>The cluster refuses a lease to this process.</summary>
+internal sealed class LeaseRefusedException(string message) : InvalidOperationException(message);

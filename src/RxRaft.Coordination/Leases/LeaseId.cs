@@ -6,9 +6,9 @@ using System.Text.Json.Serialization;
 
 namespace RxRaft.Hosting;
 
-/// <summary>Identifies a lease. In JSON it is a text, so it can be the key of a dictionary.</summary>
+/// <summary>Identifies a lease, or a claim that is attached to one. In JSON it is a text, so it can be the key of a dictionary.</summary>
 /// <param name="Holder">The random id of a <see cref="LeaseKeeper"/>.</param>
-/// <param name="Number">The keeper uses each number once, in ascending order.</param>
+/// <param name="Number">The keeper uses each number once.</param>
 [JsonConverter(typeof(LeaseIdJsonConverter))]
 [SuppressMessage("Design", "CA1036", Justification = "The order has no meaning: it is only for sorted collections")]
 public readonly record struct LeaseId(Guid Holder, long Number) : IComparable<LeaseId>

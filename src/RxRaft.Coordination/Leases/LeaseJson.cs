@@ -7,5 +7,4 @@ namespace RxRaft.Hosting;
 [JsonSerializable(typeof(LeaseTable))]
 [JsonSerializable(typeof(LeaseCommand))]
 [JsonSerializable(typeof(LeaseResult))]
-[JsonSerializable(typeof(long[]))]
 internal sealed partial class LeaseJson : JsonSerializerContext;

@@ -3,27 +3,31 @@ using System.Collections.Generic;
 using System.Diagnostics.CodeAnalysis;
 using System.Linq;
 using System.Reactive.Concurrency;
+using System.Reactive.Disposables;
+using System.Reactive.Linq;
+using System.Reactive.Subjects;
 using System.Threading;
-using System.Threading.Tasks;
 
 namespace RxRaft.Hosting;
 
-/// <summary>Renews the leases that a process has in one part, and reports a loss before the cluster ends the lease. Thread-safe.</summary>
-/// <remarks>After <c>AddLeasePart</c>, inject it with the name of the part as the key. It does not need the thread pool.</remarks>
+/// <summary>Keeps the one lease that a process has in a part, and reports a loss before the cluster ends the lease. Thread-safe.</summary>
+/// <remarks>
+/// After <c>AddLeasePart</c>, inject it with the name of the part as the key. It opens the lease for the first claim, and closes it after
+/// about a lifetime without claims. It does not need the thread pool.
+/// </remarks>
 [Experimental("RXRAFT002")]
 public sealed class LeaseKeeper : IDisposable
 {
-    private const string RefusedText = "the cluster has ended it, an operator has revoked it, or a backup was restored";
-
-    private readonly Lock gate = new();
     private readonly ConcurrentDictionary<long, LeaseHandle> handles = [];
+    private readonly ConcurrentQueue<long> abandoned = [];
     private readonly ReducerRunner<LeaseSchedule, LeaseInput, LeaseEffect> runner;
     private readonly LeaseConnection connection;
     private readonly IScheduler scheduler;
     private readonly TimeEnvironment time;
     private readonly IStopwatch clock;
     private long lastNumber;
-    private bool isDisposed;
+    private volatile Exception? openFailure;
+    private volatile bool isDisposed;
 
     internal LeaseKeeper(
         LeaseConnection connection, Guid holder, string process, LeaseOptions options, int renewalsPerLifetime, IScheduler scheduler)
@@ -32,19 +36,19 @@ public sealed class LeaseKeeper : IDisposable
         time = TimeEnvironment.Of(scheduler);
         clock = scheduler.StartStopwatch();
         var schedule = LeaseSchedule.Create(options.Lifetime, options.ClockDriftBound, renewalsPerLifetime);
-        runner = new(scheduler, () => Now, schedule, CreateTick, Execute);
+        runner = new(scheduler, () => Now, schedule, CreateTick, Perform);
     }
 
-    /// <summary>The random first part of the ids of its leases.</summary>
+    /// <summary>The random first part of the ids of its leases and claims.</summary>
     public Guid Holder { get; }
 
-    /// <summary>The host, the program and the process id, as in <c>web-1/Shop/4711</c>. For <see cref="LeaseTable.Grant"/>.</summary>
+    /// <summary>The host, the program and the process id, as in <c>web-1/Shop/4711</c>.</summary>
     public string Process { get; }
 
-    /// <summary>The lifetime that commands must pass to <see cref="LeaseTable.Grant"/>.</summary>
+    /// <summary>The time after which the cluster ends the lease if this process falls silent.</summary>
     public TimeSpan Lifetime { get; }
 
-    /// <summary>The highest fencing token of its leases so far, or 0. For <see cref="LeaseTable.FindTokenProblem"/>.</summary>
+    /// <summary>The highest fencing token of its claims so far, or 0. For <see cref="LeaseTable.FindTokenProblem"/>.</summary>
     public long SeenToken => Schedule.SeenToken;
 
     /// <summary>Whether a caller may block its thread until the cluster answers. False in virtual time, which has only one.</summary>
@@ -76,7 +80,7 @@ public sealed class LeaseKeeper : IDisposable
         return new(connection, holder, SystemProcess.Name, options, stateMachine.RenewalsPerLifetime, scheduler);
     }
 
-    /// <summary>Adds a lease. Its time counts from now, so call this just before you propose the command that grants it.</summary>
+    /// <summary>Adds a claim. Call this before you propose the command that attaches it to the lease.</summary>
     /// <param name="onHeld">Gets the fencing token, at most once: see <see cref="LeaseHandle.Hold"/>.</param>
     /// <param name="onLost">Gets the reason in English, at most once, after <see cref="LeaseHandle.Lost"/> was cancelled.</param>
     /// <param name="resource">What it protects, such as <c>lock invoices</c>. A swarm test targets its holder, unless this is null.</param>
@@ -86,21 +90,34 @@ public sealed class LeaseKeeper : IDisposable
     {
         ArgumentNullException.ThrowIfNull(onHeld);
         ArgumentNullException.ThrowIfNull(onLost);
-        lock (gate)
-        {
-            ObjectDisposedException.ThrowIf(isDisposed, this);
-            Step(new LeaseInput.Added(++lastNumber));
-            return handles[lastNumber] = new(this, new(Holder, lastNumber), onHeld, onLost) { Resource = resource };
-        }
+        var number = Interlocked.Add(ref lastNumber, 2);
+        var handle = handles[number] = new(this, new(Holder, number), onHeld, onLost) { Resource = resource };
+        Step(new LeaseInput.Added(number, NewLease: number - 1));
+
+        // After the step, because a disposal that begins later finds the claim.
+        ObjectDisposedException.ThrowIf(isDisposed && handles.TryRemove(number, out _), this);
+        return handle;
     }
 
-    /// <summary>Loses all leases. They are left to expire, because their holders may still be at work.</summary>
+    /// <summary>Loses all claims. The lease is left to expire, because their holders may still be at work.</summary>
     public void Dispose()
     {
-        lock (gate) isDisposed = true;
-        Step(new LeaseInput.Ended(Schedule.Leases.Keys.ToSeq().Strict(), "its host or provider was disposed"));
+        isDisposed = true;
+        Step(new LeaseInput.Stopped());
         runner.Dispose();
     }
+
+    /// <summary>Keeps a lease without attaching anything to it. Emits when it is held, and then when it is lost.</summary>
+    /// <remarks>The subscriber must acknowledge the tokens that the part issues to the lease.</remarks>
+    internal IObservable<(LeaseHandle Handle, string? LossReason)> Hold() => Observable.Create<(LeaseHandle, string?)>(observer =>
+    {
+        // Either function may be called before Add has returned.
+        var changes = new ReplaySubject<string?>();
+        var handle = Add(onHeld: _ => changes.OnNext(null), onLost: changes.OnNext);
+        handle.Hold(fencingToken: 0);
+        var subscription = changes.TakeUntil(reason => reason is not null).Select(reason => (handle, reason)).Subscribe(observer);
+        return new CompositeDisposable(subscription, handle, Disposable.Create(handle.ConfirmRelease));
+    });
 
     internal void Remove(LeaseHandle handle)
     {
@@ -109,98 +126,103 @@ public sealed class LeaseKeeper : IDisposable
         handle.Tracking?.Dispose();
     }
 
+    /// <remarks>A finalizer must not enter virtual time, so the next tick takes the claim from the queue.</remarks>
+    internal void Abandon(long number) => abandoned.Enqueue(number);
+
     internal void EndIfOverdue(LeaseHandle handle)
     {
-        if (handle.LostSource.IsCancellationRequested) return;
-
-        var lease = Schedule.Leases.Find(handle.Id.Number).Case as LocalLease;
-        if (lease?.IsOverdue(Now) == false) return;
+        if (handle.LostSource.IsCancellationRequested || Schedule.IsValid(handle.Id.Number, Now)) return;
 
         // Also without a lease: the step waits for another thread that is ending it.
-        Step(new LeaseInput.Ended(Seq1(handle.Id.Number), "its time is over, probably because the process was paused"));
+        Step(new LeaseInput.Tick());
 
         // That thread may not have cancelled the token yet.
         if (handle.IsLost) _ = handle.LostSource.CancelAsync();
     }
 
-    internal Task RenewAsync(long number, CancellationToken cancellationToken)
-    {
-        if (Schedule.Leases.Find(number).Case is not LocalLease lease) return Task.CompletedTask;
-
-        // The caller must not continue on the thread that renews.
-        return RenewInLogAsync([new(number, lease.Token)], cancellationToken)
-            .ContinueWith(static renewal => renewal, CancellationToken.None, time.CallerContinuation, TaskScheduler.Default)
-            .Unwrap()
-            .WaitAsync(cancellationToken);
-    }
-
     internal void Step(LeaseInput input) => runner.Step(input);
 
-    private LeaseInput.Tick CreateTick() => new(toSeq(handles.Where(one => one.Value.IsAbandoned).Select(one => one.Key)).Strict());
-
-    /// <remarks>All effects run code that takes other locks, so they are deferred.</remarks>
-    private void Execute(LeaseEffect effect)
+    private LeaseInput.Tick CreateTick()
     {
-        switch (effect)
-        {
-            case LeaseEffect.Renew(var claims): runner.Defer(() => Renew(claims)); break;
-            case LeaseEffect.Hold(var number, var token): runner.Defer(() => Hold(number, token)); break;
-            case LeaseEffect.End(var numbers, var reason): End(numbers, reason); break;
-            default: throw Unreachable.Case(effect);
-        }
+        while (abandoned.TryDequeue(out var number)) Step(new LeaseInput.Abandoned(number));
+        return new();
     }
 
-    private void Hold(long number, long token)
+    private IObservable<LeaseInput> Perform(LeaseEffect effect) => effect switch
     {
-        if (!handles.TryGetValue(number, out var handle)) return;
+        LeaseEffect.Open(var lease, var seenToken) => Open(new(new(Holder, lease), Lifetime, Process, seenToken)),
+        LeaseEffect.Attach(var claim, var lease) => Attach(claim, lease),
+        LeaseEffect.Hold(var claim, var token) => Effects<LeaseInput>.Run(() => Hold(claim, token)),
+        LeaseEffect.Renew(var lease, var known, var released, var seenToken) => Renew(new(new(Holder, lease), known, released, seenToken)),
+        LeaseEffect.Lose(var claims, var reason) => Lose(claims, reason),
+        LeaseEffect.Close(var lease) => connection.Propose(new LeaseCommand.Close(new(Holder, lease)), CancellationToken.None)
+            .SelectMany(Effects<LeaseInput>.None)
+            .Catch(Effects<LeaseInput>.None),       // then it expires
+        _ => throw Unreachable.Case(effect),
+    };
+
+    private IObservable<LeaseInput> Open(LeaseCommand.Open open)
+    {
+        openFailure = null;
+        return connection.Propose(open, CancellationToken.None)
+            .Select(LeaseInput (result) => result.Refusal is { } refusal
+                ? throw new LeaseRefusedException(refusal)
+                : new LeaseInput.Opened(open.Lease.Number))
+            .Catch((Exception failure) =>
+            {
+                openFailure = failure;
+                return Observable.Return(new LeaseInput.Ended(open.Lease.Number, failure.Message));
+            });
+    }
+
+    private IObservable<LeaseInput> Attach(long claim, long lease)
+    {
+        if (!handles.TryGetValue(claim, out var handle)) return Effects<LeaseInput>.None;
+
+        handle.Lease = new(Holder, lease);
+        return Effects<LeaseInput>.Run(() => handle.EndWait(isOpen: true));
+    }
+
+    private void Hold(long claim, long token)
+    {
+        if (!handles.TryGetValue(claim, out var handle)) return;
 
         if (handle.Resource is { } resource) handle.Tracking = Track?.Invoke(resource);
         handle.OnHeld(token);
     }
 
-    private void Renew(Seq<LeaseClaim> claims)
+    private IObservable<LeaseInput> Renew(LeaseCommand.Renew renew)
     {
-        foreach (var chunk in claims.Chunk(LeaseTable.LeasesPerCommand)) _ = TryRenewAsync(chunk);
+        var (lease, timeout) = (renew.Lease.Number, new CancellationTokenSource());
+        var inLog = Measure(() => connection.Propose(renew, timeout.Token), ToInput);
+        var inMemory = Measure(
+            () => connection.RenewInMemory(renew, timeout.Token), (result, sent) => result is null ? inLog : ToInput(result, sent));
+        return Observable.Using(() => scheduler.Schedule(Schedule.Duration, timeout.Cancel), _ => inMemory)
+            .Catch(Observable.Return(new LeaseInput.RenewalFailed(lease)));
+
+        IObservable<LeaseInput> Measure<T>(Func<IObservable<T>> send, Func<T, MonotonicTime, IObservable<LeaseInput>> onReply) =>
+            Observable.Defer(() =>
+            {
+                var sent = Now;
+                return send().SelectMany(reply => onReply(reply, sent));
+            });
+
+        IObservable<LeaseInput> ToInput(LeaseResult result, MonotonicTime sent) => Observable.Return<LeaseInput>(
+            result.Refusal is { } refusal ? new LeaseInput.Ended(lease, refusal) : new LeaseInput.Renewed(lease, sent, result));
     }
 
-    private void End(Seq<long> numbers, string reason)
+    private IObservable<LeaseInput> Lose(Seq<long> claims, string reason)
     {
-        LeaseHandle[] lost = [.. numbers.AsEnumerable().Select(handles.GetValueOrDefault).OfType<LeaseHandle>()];
-        foreach (var handle in lost) handle.IsLost = true;
-        runner.Defer(() => ReportLoss(lost, reason));
-    }
-
-    private void ReportLoss(LeaseHandle[] lost, string reason)
-    {
-        time.CancelLostTokens(System.Array.ConvertAll(lost, handle => handle.LostSource));
-        foreach (var handle in lost)
-            if (handles.TryRemove(handle.Id.Number, out _)) handle.OnLost(reason);
-    }
-
-    private async Task TryRenewAsync(LeaseClaim[] claims)
-    {
-        var (sent, timeout) = (Now, new CancellationTokenSource());
-        using var limit = scheduler.Schedule(Schedule.Duration, timeout.Cancel);
-        try
+        LeaseHandle[] lost = [.. claims.AsEnumerable().Select(handles.GetValueOrDefault).OfType<LeaseHandle>()];
+        foreach (var handle in lost) (handle.IsLost, handle.Failure) = (true, openFailure);
+        return Effects<LeaseInput>.Run(() =>
         {
-            var renewed = await connection.RenewInMemory(new(Holder, new(claims), SeenToken), timeout.Token).ContinueInline();
-            Step(new LeaseInput.Renewed(renewed.AsSeq(), sent));
-            var rest = claims.ExceptBy(renewed, claim => claim.Number).Where(claim => handles.ContainsKey(claim.Number)).ToArray();
-            if (rest is not []) await RenewInLogAsync(rest, timeout.Token).ContinueInline();
-        }
-        catch (Exception)
-        {
-            Step(new LeaseInput.RenewalFailed());
-        }
-    }
-
-    private async Task RenewInLogAsync(LeaseClaim[] claims, CancellationToken cancellationToken)
-    {
-        var proposed = Now;
-        var result = await connection.RenewInLog(new(Holder, new(claims), SeenToken), cancellationToken).ContinueInline();
-        var renewed = claims.Select(claim => claim.Number).Except(result.Outdated);
-        if (!result.Refused.IsEmpty) Step(new LeaseInput.Ended(toSeq(result.Refused), RefusedText));
-        Step(new LeaseInput.Renewed(toSeq(renewed).Strict(), proposed));
-        if (!result.Outdated.IsEmpty) Step(new LeaseInput.RenewalFailed());
+            time.CancelLostTokens(System.Array.ConvertAll(lost, handle => handle.LostSource));
+            foreach (var handle in lost)
+            {
+                if (handles.TryRemove(handle.Id.Number, out _)) handle.OnLost(reason);
+                handle.EndWait(isOpen: false);
+            }
+        });
     }
 }

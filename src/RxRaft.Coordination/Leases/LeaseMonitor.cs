@@ -37,9 +37,9 @@ internal sealed class LeaseMonitor<TState, TCommand, TResult>(ILeaseStateMachine
             .Subscribe(_ => SetDeadlines(started), onError: _ => { });
     }
 
-    /// <summary>Renews leases here if this node leads, and otherwise asks its leader.</summary>
-    /// <returns>The numbers of the leases that were renewed.</returns>
-    public async Task<long[]> RenewAtLeaderAsync(LeaseCommand.Renew renew, CancellationToken cancellationToken)
+    /// <summary>Renews a lease here if this node leads, and otherwise asks its leader.</summary>
+    /// <returns>Null if the renewal needs the log.</returns>
+    public async Task<LeaseResult?> RenewAtLeaderAsync(LeaseCommand.Renew renew, CancellationToken cancellationToken)
     {
         if (node is not { State: var state } follower || peers is null) return Renew(renew);
         if (state.LeaderId.Case is not NodeId leader || leader == state.Self) return Renew(renew);
@@ -53,29 +53,44 @@ internal sealed class LeaseMonitor<TState, TCommand, TResult>(ILeaseStateMachine
         if (request.IsCompleted) return RenewalFormat.ReadReply(await request.ContinueInline());
 
         timeout.Cancel();
-        return [];
+        return null;
     }
 
     async Task<byte[]?> ILeaseRenewer.RenewAtLeaderAsync(
         ReadOnlyMemory<byte> request, Func<Guid, bool> isOwn, CancellationToken cancellationToken)
     {
         var renew = RenewalFormat.ReadRequest(request);
-        return isOwn(renew.Holder) ? RenewalFormat.WriteReply(await RenewAtLeaderAsync(renew, cancellationToken).ContinueInline()) : null;
+        if (!isOwn(renew.Lease.Holder)) return null;
+
+        return RenewalFormat.WriteReply(await RenewAtLeaderAsync(renew, cancellationToken).ContinueInline());
     }
 
     byte[] ILeaseRenewer.Renew(ReadOnlyMemory<byte> request) => RenewalFormat.WriteReply(Renew(RenewalFormat.ReadRequest(request)));
 
-    /// <returns>The numbers of the leases that were renewed.</returns>
-    public long[] Renew(LeaseCommand.Renew renew)
+    /// <returns>Null if the renewal needs the log.</returns>
+    public LeaseResult? Renew(LeaseCommand.Renew renew)
     {
-        if (node is not { State.CurrentTerm: var term } current || !current.Runtime.Observers.Leases.IsHeld(term)) return [];
+        if (node is not { State.CurrentTerm: var term } current || !current.Runtime.Observers.Leases.IsHeld(term)) return null;
 
+        LeaseResult? result = null;
         lock (gate)
-        {
-            if (term != watch.Term) return [];
+            if (term == watch.Term) (watch, result) = watch.Renew(Table, renew, clock.Elapsed);
 
-            (watch, var renewed) = watch.Renew(Table, renew, clock.Elapsed);
-            return renewed;
+        // The holder may be unable to propose anything. It repeats these numbers until they are gone.
+        if (result?.Gone.Count < renew.Released.Count)
+            scheduler.Schedule(() => _ = TryProposeAsync(current, new LeaseCommand.Release(renew.Lease, renew.Released)));
+        return result;
+    }
+
+    private async Task TryProposeAsync(RaftNode<TState, TCommand, TResult> leader, LeaseCommand command)
+    {
+        try
+        {
+            await leader.ProposeInternalAsync(machine.Wrap(command), CancellationToken.None).ContinueInline();
+        }
+        catch (Exception)
+        {
+            // The next renewal, or the next look at the leases, leads to the same command again.
         }
     }
 
@@ -92,13 +107,9 @@ internal sealed class LeaseMonitor<TState, TCommand, TResult>(ILeaseStateMachine
             (watch, silent) = watch.FindSilent(Table, clock.Elapsed);
         }
 
-        if (silent is [] && proposals is []) return;
+        if (silent is [] || !proposals.All(proposal => proposal.IsCompleted)) return;
 
-        // After a failure, the watch returns the same leases again.
-        if (proposals.All(proposal => proposal.Exception is not null || proposal.IsCompleted))
-            proposals = [.. silent.Chunk(LeaseTable.LeasesPerCommand).Select(Propose)];
-
-        Task Propose(SilentLease[] leases) =>
-            leader.ProposeInternalAsync(machine.Wrap(new LeaseCommand.SetDeadlines(new(leases))), CancellationToken.None);
+        var commands = silent.Chunk(LeaseTable.ItemsPerCommand).Select(leases => new LeaseCommand.SetDeadlines(new(leases)));
+        proposals = [.. commands.Select(command => TryProposeAsync(leader, command))];
     }
 }

@@ -3,7 +3,7 @@ namespace RxRaft.Hosting;
 /// <summary>How long the locks or partitions of a process outlive it. Processes may use different values.</summary>
 public sealed record LeaseOptions
 {
-    /// <summary>The time after which the cluster ends the leases of a silent process. 1 s to 1 h. Default: 10 s.</summary>
+    /// <summary>The time after which the cluster ends the lease of a silent process. 1 s to 1 h. Default: 10 s.</summary>
     /// <exception cref="ArgumentException">The value is out of range.</exception>
     /// <remarks>Leases are renewed in the background, so they can be held for any time.</remarks>
     public TimeSpan Lifetime

@@ -1,9 +1,11 @@
-using LocalLeases = LanguageExt.Map<RxRaft.Protocol.Ascending<long>, long, RxRaft.Hosting.LocalLease>;
+using System.Collections.Generic;
+using System.Collections.Immutable;
+using System.Linq;
 using Next = RxRaft.Decision<RxRaft.Hosting.LeaseSchedule, RxRaft.Hosting.LeaseEffect>;
 
 namespace RxRaft.Hosting;
 
-/// <summary>Decides when the leases of one process are renewed, held and lost.</summary>
+/// <summary>Decides when a process opens, renews, loses and closes its lease in one part, and when it may rely on a claim.</summary>
 /// <remarks>
 /// §6.4.1: a lease counts from the time when its request was sent, because the cluster has received it later. Nothing depends on the
 /// state of a connection, and a lease that is lost never comes back (CURATOR-696).
@@ -17,17 +19,13 @@ internal sealed record LeaseSchedule(TimeSpan Duration, TimeSpan Interval) : IRe
 
     private const int RetriesPerDuration = 20;
 
-    /// <summary>By their numbers.</summary>
-    public LocalLeases Leases { get; private init; }
+    /// <summary>None until the first claim, and after the loss of the lease or an idle time.</summary>
+    public Option<LocalLease> Lease { get; private init; }
 
     public long SeenToken { get; private init; }
 
-    public MonotonicTime Deadline => MonotonicTime.Min(NextRound, FirstEnd);
-
-    private MonotonicTime NextRound { get; init; } = MonotonicTime.Never;
-
-    /// <summary>No lease that is held ends before this.</summary>
-    private MonotonicTime FirstEnd { get; init; } = MonotonicTime.Never;
+    public MonotonicTime Deadline =>
+        Lease.Case is LocalLease { IsOpen: true } lease ? MonotonicTime.Min(lease.NextRenewal, lease.ValidUntil) : MonotonicTime.Never;
 
     public static LeaseSchedule Create(TimeSpan lifetime, double clockDriftBound, int renewalsPerLifetime)
     {
@@ -35,123 +33,169 @@ internal sealed record LeaseSchedule(TimeSpan Duration, TimeSpan Interval) : IRe
         return new(slowLifetime * (1 - Margin), slowLifetime / renewalsPerLifetime);
     }
 
-    public Next Step(LeaseInput input, MonotonicTime now) => input switch
+    /// <summary>Returns whether the process has a claim, and the time of its lease is not over.</summary>
+    public bool IsValid(long claim, MonotonicTime now) =>
+        Lease.Case is LocalLease lease && lease.Claims.ContainsKey(claim) && !lease.IsOverdue(now);
+
+    public Next Step(LeaseInput input, MonotonicTime now) => Lease.Case is LocalLease lease && lease.IsOverdue(now)
+        ? End(lease, "it was not renewed in time: the cluster was out of reach, or the process was paused or overloaded")
+            .Then(schedule => schedule.Record(input, now))
+        : Record(input, now);
+
+    private Next Record(LeaseInput input, MonotonicTime now) => (Lease.Case as LocalLease, input) switch
     {
-        LeaseInput.Added(var number) =>
-            this with { Leases = Leases.Add(number, new(now + Duration)), NextRound = MonotonicTime.Min(NextRound, now + Interval) },
-        LeaseInput.Confirmed(var number) => Update(number, lease => lease with { IsConfirmed = true }, now),
-        LeaseInput.Wanted(var number, var token) => (this with { SeenToken = Math.Max(SeenToken, token) })
-            .Update(number, lease => lease with { IsWanted = true, Token = Math.Max(lease.Token, token) }, now),
-        LeaseInput.Removed(var number) => this with { Leases = Leases.Remove(number) },
-        LeaseInput.Renewed(var numbers, var sent) =>
-            new Next(this).ThenEach(numbers, (schedule, number) => schedule.Update(number, lease => lease.ExtendTo(sent + Duration), now)),
-        LeaseInput.RenewalFailed => RenewSoon(now),
-        LeaseInput.Ended(var numbers, var reason) => End(numbers, reason),
-        LeaseInput.Tick(var abandoned) => End(abandoned, "its handle was collected as garbage without being disposed")
-            .Then(schedule => schedule.EndOverdue(now))
-            .Then(schedule => schedule.RenewIfDue(now)),
-        _ => throw Unreachable.Case(input),
+        (null, LeaseInput.Added(var claim, var number)) =>
+            new Next(Set(new LocalLease(number, now + Duration, now + Interval).Add(claim)), new LeaseEffect.Open(number, SeenToken)),
+        (null, _) => this,
+        ({ } lease, LeaseInput.Added(var claim, _)) =>
+            lease.IsOpen ? new Next(Set(lease.Add(claim)), new LeaseEffect.Attach(claim, lease.Number)) : Set(lease.Add(claim)),
+
+        ({ } lease, LeaseInput.Opened opened) when opened.Lease == lease.Number => Open(lease with { IsOpen = true }, now),
+        ({ } lease, LeaseInput.Renewed(var number, var sent, var result)) when number == lease.Number => Renew(lease, sent, result, now),
+        ({ } lease, LeaseInput.RenewalFailed failed) when failed.Lease == lease.Number => Set(RenewSoon(lease, now)),
+        ({ } lease, LeaseInput.Ended(var number, var reason)) when number == lease.Number => End(lease, reason),
+
+        ({ } lease, LeaseInput.Wanted(var claim, var token)) => Want(lease, claim, token, now),
+        ({ } lease, LeaseInput.Acknowledged(var claim, var token)) when lease.Claims.ContainsKey(claim) => Learn(lease, token),
+        ({ } lease, LeaseInput.Removed(var claim)) when lease.Claims.ContainsKey(claim) =>
+            Set(lease.Remove(claim, idleAt: now + Duration).Release(claim, now)),
+        ({ } lease, LeaseInput.Forgotten(var claim)) => Set(lease.Forget(claim)),
+        ({ } lease, LeaseInput.Abandoned(var claim)) =>
+            Lose(lease, claim, "its handle was collected as garbage without being disposed", now),
+        ({ } lease, LeaseInput.Stopped) => End(lease, "its host or provider was disposed"),
+        ({ IsOpen: true } lease, LeaseInput.Tick) when now >= lease.NextRenewal => RenewOrClose(lease, now),
+        _ => this,
     };
 
-    /// <summary>Changes a lease, and hands it out if it is wanted and has half of its time left. With less, it needs a renewal.</summary>
-    private Next Update(long number, Func<LocalLease, LocalLease> change, MonotonicTime now)
+    private LeaseSchedule Set(LocalLease lease) => this with { Lease = lease };
+
+    private LocalLease RenewSoon(LocalLease lease, MonotonicTime now) =>
+        lease with { NextRenewal = MonotonicTime.Min(lease.NextRenewal, now + Duration / RetriesPerDuration) };
+
+    /// <summary>Applies a rule to the lease as an earlier rule has left it.</summary>
+    private Next Continue(Func<LeaseSchedule, LocalLease, Next> rule) => Lease.Case is LocalLease lease ? rule(this, lease) : this;
+
+    private Next Open(LocalLease lease, MonotonicTime now)
     {
-        if (Leases.Find(number).Case is not LocalLease before) return this;
+        if (lease.IsOverdue(now)) return End(lease, "the cluster has answered too late");
 
-        var lease = change(before);
-        if (lease is not { IsConfirmed: true, IsWanted: true, IsHeld: false }) return this with { Leases = Leases.SetItem(number, lease) };
-        if (lease.ValidUntil < now + Duration / 2) return RenewSoon(now) with { Leases = Leases.SetItem(number, lease) };
-
-        var holding = this with
-        {
-            Leases = Leases.SetItem(number, lease with { IsHeld = true }),
-            FirstEnd = MonotonicTime.Min(FirstEnd, lease.ValidUntil),
-        };
-        return new(holding, new LeaseEffect.Hold(number, lease.Token));
+        var attachments = toSeq(lease.Claims.Keys.Select(LeaseEffect (claim) => new LeaseEffect.Attach(claim, lease.Number))).Strict();
+        return new Next(Set(lease), attachments).Then(schedule => schedule.HandOut(lease, now));
     }
 
-    private LeaseSchedule RenewSoon(MonotonicTime now) =>
-        this with { NextRound = MonotonicTime.Min(NextRound, now + Duration / RetriesPerDuration) };
+    private Next End(LocalLease lease, string reason) =>
+        new(this with { Lease = None }, new LeaseEffect.Lose(toSeq(lease.Claims.Keys).Strict(), reason));
 
-    private Next End(Seq<long> numbers, string reason)
+    /// <summary>The work on the claim may need a moment to stop, so it is released only when a lease of its own would have ended.</summary>
+    private Next Lose(LocalLease lease, long claim, string reason, MonotonicTime now) => lease.Claims.ContainsKey(claim)
+        ? new Next(Set(lease.Remove(claim, now + Duration).Release(claim, now + Duration)), new LeaseEffect.Lose(Seq1(claim), reason))
+        : this;
+
+    private LeaseSchedule Learn(LocalLease lease, long token) =>
+        this with { Lease = lease with { KnownToken = Math.Max(lease.KnownToken, token) }, SeenToken = Math.Max(SeenToken, token) };
+
+    private Next Want(LocalLease lease, long claim, long token, MonotonicTime now)
     {
-        var ended = numbers.Keep(Leases.ContainsKey);
-        return ended.IsEmpty ? this : new Next(this with { Leases = Leases.RemoveRange(ended) }, new LeaseEffect.End(ended, reason));
+        if (!lease.Claims.TryGetValue(claim, out var heldToken)) return this;
+
+        var informed = this with { SeenToken = Math.Max(SeenToken, token) };
+        return heldToken is not null ? informed : informed.HandOut(lease with { Wanted = lease.Wanted.SetItem(claim, token) }, now);
     }
 
-    private Next EndOverdue(MonotonicTime now)
+    /// <summary>Hands out the claims that are wanted, if the lease has half of its time left. With less, it needs a renewal.</summary>
+    private Next HandOut(LocalLease lease, MonotonicTime now)
     {
-        if (now < FirstEnd) return this;
+        if (lease.Wanted.IsEmpty || !lease.IsOpen) return Set(lease);
+        if (lease.ValidUntil < now + Duration / 2) return Set(RenewSoon(lease, now));
 
-        var (overdue, firstEnd) = (Seq<long>(), MonotonicTime.Never);
-        foreach (var (number, lease) in Leases)
-        {
-            if (lease.IsOverdue(now)) overdue = overdue.Add(number);
-            else if (lease.IsHeld) firstEnd = MonotonicTime.Min(firstEnd, lease.ValidUntil);
-        }
-
-        return (this with { FirstEnd = firstEnd })
-            .End(overdue, "it was not renewed in time: the cluster was out of reach, or the process was paused or overloaded");
+        var held = lease.Claims.SetItems(lease.Wanted.Select(one => KeyValuePair.Create(one.Key, (long?)one.Value)));
+        var effects = toSeq(lease.Wanted.Select(LeaseEffect (one) => new LeaseEffect.Hold(one.Key, one.Value))).Strict();
+        return new(Set(lease with { Claims = held, Wanted = lease.Wanted.Clear() }), effects);
     }
+
+    private Next Renew(LocalLease before, MonotonicTime sent, LeaseResult result, MonotonicTime now)
+    {
+        if (result.Gaps.Exists(before.HasTokenIn)) return End(before, "the cluster has lost data");
+
+        var lease = result.IsOutdated
+            ? RenewSoon(before, now)
+            : before with { ValidUntil = MonotonicTime.Max(before.ValidUntil, sent + Duration) };
+        return new Next(Set(lease.Confirm(result.Gone, sent)))
+            .ThenEach(toSeq(result.Changes), (schedule, change) => schedule.Continue((own, latest) => own.Notice(latest, change, now)))
+            .Then(schedule => schedule.Continue((own, latest) => own.HandOut(latest, now)));
+    }
+
+    /// <summary>Takes in a claim that the cluster has attached to the lease, or has changed.</summary>
+    /// <remarks>One that nothing wants, as after a lost answer, would otherwise last as long as the process (CURATOR-202).</remarks>
+    private Next Notice(LocalLease before, LeaseClaim change, MonotonicTime now) => Learn(before, change.Version).Continue((own, lease) =>
+        !lease.Claims.ContainsKey(change.Number) ? own.Set(lease.ReleaseReported(change.Number, now))
+        : change.IsRevoked ? own.Lose(lease, change.Number, "an operator has revoked it", now)
+        : change.Token > 0 ? own.Want(lease, change.Number, change.Token, now)
+        : own);
 
     /// <remarks>Earlier renewals continue: if the cluster is slow, one of them is the first to be answered.</remarks>
-    private Next RenewIfDue(MonotonicTime now)
+    private Next RenewOrClose(LocalLease lease, MonotonicTime now)
     {
-        if (now < NextRound) return this;
+        if (lease.Claims.IsEmpty && lease.Releases.IsEmpty && now >= lease.IdleAt)
+            return new(this with { Lease = None }, new LeaseEffect.Close(lease.Number));
 
-        var claims = Seq<LeaseClaim>();
-        foreach (var (number, lease) in Leases)
-            if (lease.IsConfirmed) claims = claims.Add(new(number, lease.Token));
-
-        var waiting = this with { NextRound = Leases.IsEmpty ? MonotonicTime.Never : now + Interval };
-        return claims.IsEmpty ? waiting : new Next(waiting, new LeaseEffect.Renew(claims));
+        var released = lease.Releases.Where(one => one.Value.From <= now).Select(one => one.Key).Take(LeaseTable.ItemsPerCommand);
+        return new(
+            Set(lease with { NextRenewal = now + Interval }),
+            new LeaseEffect.Renew(lease.Number, lease.KnownToken, new(released), SeenToken));
     }
 }
 
 /// <summary>A lease as its own process knows it.</summary>
-/// <param name="ValidUntil">If the cluster has granted the lease, it keeps it at least until then.</param>
-/// <param name="IsHeld">Whether the process relies on it. Before that, it can outlast <paramref name="ValidUntil"/>.</param>
-internal sealed record LocalLease(
-    MonotonicTime ValidUntil, bool IsConfirmed = false, bool IsWanted = false, bool IsHeld = false, long Token = 0)
+/// <param name="ValidUntil">If the cluster has opened the lease, it keeps it at least until then.</param>
+internal sealed record LocalLease(long Number, MonotonicTime ValidUntil, MonotonicTime NextRenewal)
 {
-    public bool IsOverdue(MonotonicTime now) => IsHeld && ValidUntil <= now;
+    public bool IsOpen { get; init; }
 
-    public LocalLease ExtendTo(MonotonicTime time) => time > ValidUntil ? this with { ValidUntil = time } : this;
+    /// <summary>The process knows all grants to this lease up to this token.</summary>
+    public long KnownToken { get; init; }
+
+    /// <summary>For the number of each claim, the token with which it was handed out; null until then.</summary>
+    public ImmutableSortedDictionary<long, long?> Claims { get; init; } = ImmutableSortedDictionary<long, long?>.Empty;
+
+    /// <summary>The fencing tokens of the claims that are granted, and not handed out yet.</summary>
+    public ImmutableSortedDictionary<long, long> Wanted { get; init; } = ImmutableSortedDictionary<long, long>.Empty;
+
+    /// <summary>The claims that the process has given up, and that the cluster may still have.</summary>
+    public ImmutableSortedDictionary<long, PendingRelease> Releases { get; init; } = ImmutableSortedDictionary<long, PendingRelease>.Empty;
+
+    /// <summary>Without claims, the lease is closed after this time.</summary>
+    public MonotonicTime IdleAt { get; init; }
+
+    public bool IsOverdue(MonotonicTime now) => IsOpen && ValidUntil <= now;
+
+    public LocalLease Add(long claim) => this with { Claims = Claims.Add(claim, null) };
+
+    public LocalLease Remove(long claim, MonotonicTime idleAt) =>
+        this with { Claims = Claims.Remove(claim), Wanted = Wanted.Remove(claim), IdleAt = idleAt };
+
+    public LocalLease Release(long claim, MonotonicTime time) =>
+        Releases.ContainsKey(claim) ? this : this with { Releases = Releases.Add(claim, new(time)) };
+
+    /// <summary>Gives up a claim that a reply has named. No later one names it again, so older news must not take this back.</summary>
+    public LocalLease ReleaseReported(long claim, MonotonicTime now)
+    {
+        var from = Releases.TryGetValue(claim, out var earlier) ? MonotonicTime.Max(earlier.From, now) : now;
+        return this with { Releases = Releases.SetItem(claim, new(from, IsReported: true)) };
+    }
+
+    /// <remarks>The release that its user has proposed may have come before the command that has attached the claim.</remarks>
+    public LocalLease Forget(long claim) =>
+        Releases.GetValueOrDefault(claim).IsReported ? this : this with { Releases = Releases.Remove(claim) };
+
+    /// <summary>Ends the releases that a renewal has found done, unless a reply has named their claims since it was sent.</summary>
+    public LocalLease Confirm(Arr<long> gone, MonotonicTime sent) =>
+        this with { Releases = Releases.RemoveRange(gone.Filter(claim => Releases.GetValueOrDefault(claim).From <= sent)) };
+
+    public bool HasTokenIn(TokenGap gap) =>
+        gap.Contains(KnownToken) || Wanted.Values.Any(gap.Contains) || Claims.Values.Any(token => gap.Contains(token ?? 0));
 }
 
-/// <summary>What a renewal says about one lease.</summary>
-/// <param name="Token">The latest fencing token that its holder knows, or 0. After a loss of data, the cluster may know other ones.</param>
-internal readonly record struct LeaseClaim(long Number, long Token);
-
-internal abstract record LeaseInput
-{
-    private LeaseInput() { }
-
-    public sealed record Added(long Number) : LeaseInput;
-
-    public sealed record Confirmed(long Number) : LeaseInput;
-
-    public sealed record Wanted(long Number, long Token) : LeaseInput;
-
-    public sealed record Removed(long Number) : LeaseInput;
-
-    public sealed record Renewed(Seq<long> Numbers, MonotonicTime Sent) : LeaseInput;
-
-    public sealed record RenewalFailed : LeaseInput;
-
-    public sealed record Ended(Seq<long> Numbers, string Reason) : LeaseInput;
-
-    /// <param name="Abandoned">The leases whose handles were collected as garbage.</param>
-    public sealed record Tick(Seq<long> Abandoned = default) : LeaseInput;
-}
-
-internal abstract record LeaseEffect
-{
-    private LeaseEffect() { }
-
-    public sealed record Renew(Seq<LeaseClaim> Claims) : LeaseEffect;
-
-    public sealed record Hold(long Number, long Token) : LeaseEffect;
-
-    public sealed record End(Seq<long> Numbers, string Reason) : LeaseEffect;
-}
+/// <param name="From">The time from which the cluster may end the claim.</param>
+/// <param name="IsReported">Whether a reply has named the claim after the process had given it up.</param>
+internal readonly record struct PendingRelease(MonotonicTime From, bool IsReported = false);

@@ -7,10 +7,11 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace RxRaft.Hosting;
 
-/// <summary>The leases of a part and the counter of its fencing tokens, within its state. Immutable. Serialize it as JSON.</summary>
+/// <summary>The leases of a part, their claims, and the counter of its fencing tokens. Immutable. Serialize it as JSON.</summary>
 /// <remarks>
 /// Begin each command with <see cref="Advance"/> or <see cref="Apply"/>, and call <see cref="GetNextTimer"/> and <see cref="ApplyRestore"/>
-/// from the methods with these names. Leases: Gray and Cheriton, 1989. Fencing tokens: the sequencers of Chubby, Burrows 2006, §2.4.
+/// from the methods with these names. A process has one lease, and all that it holds is a claim that is attached to that lease, as in etcd.
+/// Leases: Gray and Cheriton, 1989. Fencing tokens: the sequencers of Chubby, Burrows 2006, §2.4.
 /// </remarks>
 [Experimental("RXRAFT002")]
 public sealed record LeaseTable
@@ -22,8 +23,13 @@ public sealed record LeaseTable
     /// </summary>
     internal const long TokensPerTerm = 1_000;
 
-    /// <summary>Keeps the commands for leases small.</summary>
-    internal const int LeasesPerCommand = 1_000;
+    /// <summary>The most leases or claims that a command or its result names.</summary>
+    internal const int ItemsPerCommand = 1_000;
+
+    /// <summary>The leader reads all leases several times a second.</summary>
+    internal const int MaxLeases = 10_000;
+
+    private const string EndedText = "the cluster has ended it, an operator has revoked it, or a backup was restored";
 
     /// <summary>A check for expiry reads all leases. The pause limits that work.</summary>
     private static readonly TimeSpan CheckPausePerLease = TimeSpan.FromMicroseconds(2);
@@ -38,6 +44,10 @@ public sealed record LeaseTable
     /// <remarks>The pause ends in a call of <see cref="Apply"/>, for which <see cref="GetNextTimer"/> has a timer.</remarks>
     [JsonIgnore]
     public bool IsPaused => PauseEnd != TimeSpan.MaxValue;
+
+    /// <summary>The value to which a term has last raised the counter.</summary>
+    [JsonInclude]
+    internal long TermStart { get; init; }
 
     /// <summary>On the replicated clock; the maximum without a pause.</summary>
     [JsonInclude]
@@ -60,6 +70,9 @@ public sealed record LeaseTable
     [JsonInclude]
     internal ImmutableSortedDictionary<LeaseId, LeaseEntry> Entries { get; init; } = ImmutableSortedDictionary<LeaseId, LeaseEntry>.Empty;
 
+    [JsonInclude]
+    internal ImmutableSortedDictionary<LeaseId, ClaimEntry> Claims { get; init; } = ImmutableSortedDictionary<LeaseId, ClaimEntry>.Empty;
+
     /// <summary>The headings for <c>Describe</c>: the process, the age and the id of a lease.</summary>
     public static IReadOnlyList<string> Columns { get; } = ["process", "age", "lease"];
 
@@ -70,21 +83,25 @@ public sealed record LeaseTable
     /// <summary>Returns whether a lifetime is from 1 s to 1 h.</summary>
     public static bool IsValidLifetime(TimeSpan lifetime) => lifetime >= TimeSpan.FromSeconds(1) && lifetime <= TimeSpan.FromHours(1);
 
-    /// <summary>Returns whether a lease was granted, and has not ended.</summary>
-    public bool Contains(LeaseId id) => Entries.ContainsKey(id);
+    /// <summary>Returns whether a lease exists, and is not revoked. Only then can a claim be attached to it.</summary>
+    public bool IsOpen(LeaseId lease) => Entries.GetValueOrDefault(lease) is { IsRevoked: false };
+
+    /// <summary>Returns whether a lease or a claim has this id.</summary>
+    public bool Contains(LeaseId id) => Claims.ContainsKey(id) || Entries.ContainsKey(id);
 
     /// <summary>Returns the cells of <see cref="Columns"/> for a <see cref="PartTable"/>. <c>rxraft revoke</c> takes the id.</summary>
-    /// <param name="id">The lease. Its age counts from its first fencing token, and before that from its grant.</param>
+    /// <param name="id">A lease, or a claim. The age of a claim counts from its first fencing token, if it has one.</param>
     /// <param name="now">The current wall-clock time.</param>
-    /// <exception cref="KeyNotFoundException">The lease does not exist.</exception>
-    public IReadOnlyList<string> Describe(LeaseId id, DateTimeOffset now) => Describe(id, Entries[id].Since, now);
+    /// <exception cref="KeyNotFoundException">Neither a lease nor a claim has this id.</exception>
+    public IReadOnlyList<string> Describe(LeaseId id, DateTimeOffset now) =>
+        Describe(id, Claims.GetValueOrDefault(id)?.Since ?? Entries[id].Since, now);
 
     /// <summary>Raises the tokens with the term, so that they grow also after a loss of data.</summary>
     /// <param name="context">That of the command.</param>
     public LeaseTable Advance(ApplyContext context)
     {
         var minToken = checked((long)context.Term.Value * TokensPerTerm);
-        return LastToken >= minToken ? this : this with { LastToken = minToken };
+        return LastToken >= minToken ? this : this with { LastToken = minToken, TermStart = minToken };
     }
 
     /// <summary>Says what to do if a process knows a token above the counter. Then grant nothing to that process.</summary>
@@ -96,42 +113,53 @@ public sealed record LeaseTable
             + "If the cluster has lost no data, restart this process. Otherwise stop all voters, and start them with a MinTerm above a "
             + TextFormat.Invariant($"thousandth of the highest token in your stores: at least {seenToken / TokensPerTerm + 1}");
 
-    /// <summary>Adds a lease, which expires unless its holder renews it.</summary>
-    /// <param name="id">From <see cref="LeaseKeeper.Add"/>.</param>
-    /// <param name="lifetime">The <see cref="LeaseKeeper.Lifetime"/> of the holder.</param>
-    /// <param name="process">Its <see cref="LeaseKeeper.Process"/>. Only the first 200 characters are kept.</param>
+    /// <summary>Attaches a claim to a lease. It lasts until it is removed, its holder gives it up, or the lease ends.</summary>
+    /// <param name="claim">The <see cref="LeaseHandle.Id"/>.</param>
+    /// <param name="lease">From <see cref="LeaseHandle.WaitForLeaseAsync"/>.</param>
+    /// <param name="issuesToken">Whether the claim gets a fencing token now. In any case, <see cref="LastToken"/> grows by one.</param>
     /// <param name="context">That of the command.</param>
-    /// <exception cref="ArgumentException">The lease exists, or the lifetime is invalid.</exception>
-    public LeaseTable Grant(LeaseId id, TimeSpan lifetime, string process, ApplyContext context) =>
-        IsValidLifetime(lifetime) && !Contains(id)
-            ? Set(id, new(lifetime, context.ElapsedTime + lifetime, ForeignNames.Clean(process), context.WallClock))
-            : throw new ArgumentException($"The lease {id} cannot be granted: use a new id, and a lifetime from 1 s to 1 h");
-
-    /// <summary>Gives the next fencing token to a lease. It is the <see cref="LastToken"/> of the result.</summary>
-    /// <exception cref="KeyNotFoundException">The lease does not exist.</exception>
-    /// <remarks>The holder must pass it to <see cref="LeaseHandle.Hold"/>. Otherwise the lease is renewed only once more.</remarks>
-    public LeaseTable IssueToken(LeaseId id, ApplyContext context)
+    /// <exception cref="ArgumentException">The id is in use, or the lease is not open or has another holder.</exception>
+    public LeaseTable Attach(LeaseId claim, LeaseId lease, bool issuesToken, ApplyContext context)
     {
-        var (entry, token) = (Entries[id], LastToken + 1);
-        var dated = entry.FirstToken == 0 ? entry with { FirstToken = token, Since = context.WallClock } : entry;
-        return this with { LastToken = token, Entries = Entries.SetItem(id, dated with { LastToken = token }) };
+        if (!IsOpen(lease) || claim.Holder != lease.Holder || Contains(claim))
+            throw new ArgumentException($"The claim {claim} cannot be attached to {lease}: use a new id, and an open lease of its holder");
+
+        var added = new LeaseClaim(claim.Number, LastToken + 1, Token: issuesToken ? LastToken + 1 : 0);
+        return SetClaim(claim, before: null, new(lease.Number, added, context.WallClock));
     }
 
-    /// <summary>Ends a lease, if it exists. Do that only when its holder asks for it: the holder may rely on it until it expires.</summary>
-    public LeaseTable Remove(LeaseId id)
+    /// <summary>Gives the next fencing token to a claim. It is the <see cref="LastToken"/> of the result.</summary>
+    /// <exception cref="KeyNotFoundException">The claim does not exist.</exception>
+    /// <remarks>The holder learns of it with its next renewal, or earlier by <see cref="LeaseHandle.Hold"/>.</remarks>
+    public LeaseTable IssueToken(LeaseId claim, ApplyContext context)
     {
-        var rest = Entries.Remove(id);
-        return this with { Entries = rest, NextCheck = rest.IsEmpty ? TimeSpan.MaxValue : NextCheck };
+        var before = Claims[claim];
+        var issued = before.Claim with { Version = LastToken + 1, Token = LastToken + 1 };
+        return SetClaim(claim, before, new(before.Lease, issued, before.Claim.Token == 0 ? context.WallClock : before.Since));
+    }
+
+    /// <summary>Ends a claim, if it exists. Do that only when its holder asks for it, because the holder may rely on it.</summary>
+    public LeaseTable Remove(LeaseId claim)
+    {
+        if (Claims.GetValueOrDefault(claim) is not { } entry) return this;
+
+        var id = claim with { Number = entry.Lease };
+        var lease = Entries[id];
+        var rest = lease with { Claims = lease.Claims.Remove(entry.Claim) };
+        return this with { Claims = Claims.Remove(claim), Entries = Entries.SetItem(id, rest) };
     }
 
     /// <summary>Applies a command for the leases.</summary>
-    /// <returns>The new table; the leases that have expired, oldest first; and what the result of the command must carry.</returns>
-    public (LeaseTable Table, IReadOnlyList<LeaseId> Expired, LeaseResult Result) Apply(LeaseCommand command, ApplyContext context)
+    /// <returns>The new table; the ids of the leases and claims that have ended; and what the result of the command must carry.</returns>
+    public (LeaseTable Table, IReadOnlyList<LeaseId> Ended, LeaseResult Result) Apply(LeaseCommand command, ApplyContext context)
     {
         var table = Advance(context);
         return command switch
         {
+            LeaseCommand.Open open => table.Open(open, context),
             LeaseCommand.Renew renew => table.Renew(renew, context),
+            LeaseCommand.Close(var lease) => table.End(table.Entries.ContainsKey(lease) ? [lease] : []),
+            LeaseCommand.Release(var lease, var numbers) => table.Release(lease, numbers),
             LeaseCommand.SetDeadlines(var silent) =>
                 (silent.Fold(table, (current, lease) => current.SetDeadline(lease, context)), [], LeaseResult.Done),
             LeaseCommand.Expire => table.AdvancePause(context.ElapsedTime).Expire(context.ElapsedTime),
@@ -158,13 +186,53 @@ public sealed record LeaseTable
             table.Set(lease.Key, lease.Value with { IsRevoked = true, Deadline = context.ElapsedTime + lease.Value.Lifetime }));
     }
 
-    internal bool CanRenew(LeaseId id, long token) => Entries.GetValueOrDefault(id) is { IsRevoked: false } entry
-        && (token == 0 || (token >= entry.FirstToken && token <= entry.LastToken));
+    /// <summary>Issues a token that the holder of a lease must show from now on, although no claim tells it of that token.</summary>
+    internal LeaseTable Notify(LeaseId lease) => this with
+    {
+        LastToken = LastToken + 1,
+        Entries = Entries.SetItem(lease, Entries[lease].Issue(LastToken + 1, TermStart) with { NoticeToken = LastToken + 1 }),
+    };
+
+    /// <summary>Ends leases that exist, with their claims.</summary>
+    internal (LeaseTable Table, IReadOnlyList<LeaseId> Ended, LeaseResult Result) End(List<LeaseId> leases)
+    {
+        var claims = leases.SelectMany(lease => Entries[lease].Claims, (lease, claim) => lease with { Number = claim.Number }).ToList();
+        var rest = this with { Entries = Entries.RemoveRange(leases), Claims = Claims.RemoveRange(claims) };
+        return (rest.Entries.IsEmpty ? rest with { NextCheck = TimeSpan.MaxValue } : rest, [.. leases, .. claims], LeaseResult.Done);
+    }
+
+    /// <summary>Returns the reply to a renewal of a lease that exists. It does not renew the lease.</summary>
+    /// <param name="requiredToken">See <see cref="LeaseEntry.IsKnown"/>.</param>
+    internal LeaseResult Answer(LeaseCommand.Renew renew, long requiredToken) => new()
+    {
+        IsOutdated = !Entries[renew.Lease].IsKnown(renew.KnownToken, requiredToken),
+        Changes = new(Entries[renew.Lease].GetChanges(after: renew.KnownToken).Take(ItemsPerCommand)),
+        Gone = new(renew.Released.AsEnumerable().Where(number => !IsAttached(renew.Lease, number))),
+        Gaps = Entries[renew.Lease].Gaps.Filter(gap => gap.Last >= renew.KnownToken),
+    };
 
     internal IReadOnlyList<string> Describe(LeaseId id, DateTimeOffset since, DateTimeOffset now)
     {
+        var claim = Claims.GetValueOrDefault(id);
+        var lease = Entries[claim is null ? id : id with { Number = claim.Lease }];
         var age = TimeSpan.FromSeconds(Math.Max(0, (long)(now - since).TotalSeconds));
-        return [Entries[id].Process, TextFormat.Invariant($"{age}"), Entries[id].IsRevoked ? $"{id} (revoked)" : $"{id}"];
+        var isRevoked = lease.IsRevoked || claim is { Claim.IsRevoked: true };
+        return [lease.Process, TextFormat.Invariant($"{age}"), isRevoked ? $"{id} (revoked)" : $"{id}"];
+    }
+
+    private bool IsAttached(LeaseId lease, long number) => Claims.GetValueOrDefault(lease with { Number = number })?.Lease == lease.Number;
+
+    private LeaseTable SetClaim(LeaseId id, ClaimEntry? before, ClaimEntry after)
+    {
+        var leaseId = id with { Number = after.Lease };
+        var (lease, version) = (Entries[leaseId], after.Claim.Version);
+        var others = before is null ? lease.Claims : lease.Claims.Remove(before.Claim);
+        return this with
+        {
+            LastToken = version,
+            Claims = Claims.SetItem(id, after),
+            Entries = Entries.SetItem(leaseId, lease.Issue(version, TermStart) with { Claims = others.Add(after.Claim) }),
+        };
     }
 
     private LeaseTable Set(LeaseId id, LeaseEntry entry) => this with
@@ -181,27 +249,46 @@ public sealed record LeaseTable
         return now < PauseEnd ? this : this with { PauseEnd = TimeSpan.MaxValue };
     }
 
-    /// <remarks>
-    /// A process may be able to send although it sees no changes any more. It must not keep a lock or partition unknowingly.
-    /// </remarks>
+    private (LeaseTable, IReadOnlyList<LeaseId>, LeaseResult) Open(LeaseCommand.Open open, ApplyContext context)
+    {
+        var problem = Contains(open.Lease) || !IsValidLifetime(open.Lifetime) ? "A lease needs a new id, and a lifetime from 1 s to 1 h"
+            : Entries.Count >= MaxLeases ? $"This part has its maximum of {MaxLeases} leases: use one provider in each process"
+            : FindTokenProblem(open.SeenToken).Case as string;
+        if (problem is not null) return Refuse(problem);
+
+        var entry = new LeaseEntry(open.Lifetime, ForeignNames.Clean(open.Process), context.WallClock, LastToken);
+        return (Set(open.Lease, entry.Renew(context)), [], LeaseResult.Done);
+    }
+
     private (LeaseTable, IReadOnlyList<LeaseId>, LeaseResult) Renew(LeaseCommand.Renew renew, ApplyContext context)
     {
-        var (table, refused, outdated) = (this, new List<long>(), new List<long>());
-        foreach (var (number, token) in renew.Claims)
-        {
-            var id = new LeaseId(renew.Holder, number);
-            if (renew.SeenToken > LastToken || !CanRenew(id, token)) refused.Add(number);
-            else if (token < Entries[id].RequiredToken) outdated.Add(number);
-            else table = table.Set(id, Entries[id].Renew(context));
-        }
+        if (!IsOpen(renew.Lease) || Entries[renew.Lease].IsForeign(renew.SeenToken)) return Refuse(EndedText);
 
-        return (table, [], new() { Refused = new(refused), Outdated = new(outdated) });
+        var (table, released, _) = Release(renew.Lease, renew.Released);
+        var entry = table.Entries[renew.Lease];
+        var result = table.Answer(renew, entry.RequiredToken);
+        var renewed = entry.Renew(context) with { RequiredToken = entry.GetRequiredToken(result.Changes) };
+        return (result.IsOutdated ? table : table.Set(renew.Lease, renewed), released, result);
+    }
+
+    private (LeaseTable, IReadOnlyList<LeaseId>, LeaseResult) Release(LeaseId lease, Arr<long> numbers)
+    {
+        var attached = numbers.AsEnumerable().Distinct().Where(number => IsAttached(lease, number));
+        var claims = attached.Select(number => lease with { Number = number }).ToList();
+        return (claims.Aggregate(this, (table, claim) => table.Remove(claim)), claims, LeaseResult.Done);
     }
 
     /// <remarks>It sets no deadline. Only the leader knows the latest renewal in memory, and sets one when renewals stop.</remarks>
-    private (LeaseTable, IReadOnlyList<LeaseId>, LeaseResult) Revoke(LeaseId id) => Entries.GetValueOrDefault(id) is { } entry
-        ? (Set(id, entry with { IsRevoked = true }), [], LeaseResult.Done)
-        : (this, [], new() { Refused = Array(id.Number) });
+    private (LeaseTable, IReadOnlyList<LeaseId>, LeaseResult) Revoke(LeaseId id)
+    {
+        if (Entries.GetValueOrDefault(id) is { } lease) return (Set(id, lease with { IsRevoked = true }), [], LeaseResult.Done);
+        if (Claims.GetValueOrDefault(id) is not { } entry) return Refuse(EndedText);
+
+        var revoked = entry with { Claim = entry.Claim with { Version = LastToken + 1, IsRevoked = true } };
+        return (SetClaim(id, entry, revoked), [], LeaseResult.Done);
+    }
+
+    private (LeaseTable, IReadOnlyList<LeaseId>, LeaseResult) Refuse(string reason) => (this, [], new() { Refusal = reason });
 
     private LeaseTable SetDeadline(SilentLease silent, ApplyContext context) =>
         Entries.GetValueOrDefault(silent.Id) is { HasDeadline: false } entry && entry.Version == silent.Version
@@ -211,33 +298,9 @@ public sealed record LeaseTable
     private (LeaseTable, IReadOnlyList<LeaseId>, LeaseResult) Expire(TimeSpan now)
     {
         var due = Entries.Where(lease => lease.Value.Deadline <= now).OrderBy(lease => lease.Value.Deadline);
-        var expired = due.Select(lease => lease.Key).ToList();
-        var rest = Entries.RemoveRange(expired);
-        var pauseEnd = now + rest.Count * CheckPausePerLease;
-        var firstDeadline = rest.Values.Select(entry => entry.Deadline).DefaultIfEmpty(TimeSpan.MaxValue).Min();
-        return (this with { Entries = rest, NextCheck = firstDeadline > pauseEnd ? firstDeadline : pauseEnd }, expired, LeaseResult.Done);
+        var (rest, ended, result) = End([.. due.Select(lease => lease.Key)]);
+        var pauseEnd = now + rest.Entries.Count * CheckPausePerLease;
+        var firstDeadline = rest.Entries.Values.Select(entry => entry.Deadline).DefaultIfEmpty(TimeSpan.MaxValue).Min();
+        return (rest with { NextCheck = Durations.Max(firstDeadline, pauseEnd) }, ended, result);
     }
-}
-
-/// <summary>A lease as the cluster knows it.</summary>
-/// <param name="Deadline">On the replicated clock. The maximum while a leader's <see cref="LeaseWatch"/> keeps the time instead.</param>
-/// <param name="Process">Names the holder for operators.</param>
-/// <param name="Since">The wall-clock time of its first fencing token, and before that of its grant.</param>
-/// <param name="Term">That of the latest renewal in the log.</param>
-/// <param name="Version">The index of that renewal.</param>
-/// <param name="FirstToken">The first fencing token that was issued to it, or 0.</param>
-/// <param name="RequiredToken">
-/// Its latest token at the time of that renewal. The next renewal must show at least this one. If the newest token were required, a
-/// holder that keeps getting new tokens could never renew.
-/// </param>
-/// <param name="IsRevoked">Whether an operator has revoked it, or it comes from before a restore.</param>
-internal sealed record LeaseEntry(
-    TimeSpan Lifetime, TimeSpan Deadline, string Process, DateTimeOffset Since, ulong Term = 0, ulong Version = 0, long FirstToken = 0,
-    long LastToken = 0, long RequiredToken = 0, bool IsRevoked = false)
-{
-    [JsonIgnore]
-    public bool HasDeadline => Deadline != TimeSpan.MaxValue;
-
-    public LeaseEntry Renew(ApplyContext context) =>
-        this with { Deadline = TimeSpan.MaxValue, Term = context.Term.Value, Version = context.Index.Value, RequiredToken = LastToken };
 }

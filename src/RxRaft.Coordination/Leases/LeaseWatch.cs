@@ -20,24 +20,20 @@ internal sealed record LeaseWatch(Term Term, int RenewalsPerLifetime)
 {
     private ImmutableDictionary<LeaseId, Contact> Contacts { get; init; } = ImmutableDictionary<LeaseId, Contact>.Empty;
 
-    /// <summary>Renews leases in memory. Only while the node holds its leader lease.</summary>
-    /// <returns>Also the numbers of those that were renewed. The others need the log.</returns>
-    public (LeaseWatch Watch, long[] Renewed) Renew(LeaseTable table, LeaseCommand.Renew renew, TimeSpan now)
+    /// <summary>Renews a lease in memory. Only while the node holds its leader lease.</summary>
+    /// <returns>Also the reply; null if the renewal needs the log.</returns>
+    public (LeaseWatch Watch, LeaseResult? Result) Renew(LeaseTable table, LeaseCommand.Renew renew, TimeSpan now)
     {
-        if (renew.SeenToken > table.LastToken) return (this, []);
+        if (table.Entries.GetValueOrDefault(renew.Lease) is not { IsRevoked: false } entry) return (this, null);
+        if (renew.KnownToken > entry.LastToken) return (this, null);        // this state machine is behind
 
-        var (contacts, renewed) = (Contacts, new List<long>());
-        foreach (var (number, token) in renew.Claims)
-        {
-            var id = new LeaseId(renew.Holder, number);
-            if (!table.CanRenew(id, token) || table.Entries[id] is not { HasDeadline: false } entry) continue;
-            if (token < entry.LastToken || GetContact(id, entry, now).IsSilent) continue;
+        var contact = GetContact(renew.Lease, entry, now);
+        var result = table.Answer(renew, contact.RequiredToken);
+        if (result.IsOutdated) return (this, result);
+        if (entry.HasDeadline || contact.IsSilent) return (this, null);
 
-            contacts = contacts.SetItem(id, new(entry.Version, now, IsSilent: false));
-            renewed.Add(number);
-        }
-
-        return (this with { Contacts = contacts }, [.. renewed]);
+        var renewed = contact with { Time = now, RequiredToken = entry.GetRequiredToken(result.Changes) };
+        return (this with { Contacts = Contacts.SetItem(renew.Lease, renewed) }, result);
     }
 
     /// <summary>Returns the leases that need a deadline. Only after the leader leases of all earlier terms have ended.</summary>
@@ -57,7 +53,7 @@ internal sealed record LeaseWatch(Term Term, int RenewalsPerLifetime)
             contacts[id] = contact;
         }
 
-        if (contacts.Count > table.Entries.Count) contacts.RemoveRange(Contacts.Keys.Where(id => !table.Contains(id)));
+        if (contacts.Count > table.Entries.Count) contacts.RemoveRange(Contacts.Keys.Where(id => !table.Entries.ContainsKey(id)));
         return (this with { Contacts = contacts.ToImmutable() }, [.. silent]);
     }
 
@@ -68,8 +64,9 @@ internal sealed record LeaseWatch(Term Term, int RenewalsPerLifetime)
     private Contact GetContact(LeaseId id, LeaseEntry entry, TimeSpan now) =>
         Contacts.TryGetValue(id, out var contact) && contact.Version == entry.Version
             ? contact
-            : new(entry.Version, now, IsSilent: entry.Term != Term.Value);
+            : new(entry.Version, now, IsSilent: entry.Term != Term.Value, entry.RequiredToken);
 
     /// <param name="IsSilent">Whether a deadline for this version may be on its way through the log.</param>
-    private readonly record struct Contact(ulong Version, TimeSpan Time, bool IsSilent);
+    /// <param name="RequiredToken">See <see cref="LeaseEntry.IsKnown"/>.</param>
+    private readonly record struct Contact(ulong Version, TimeSpan Time, bool IsSilent, long RequiredToken);
 }

@@ -18,7 +18,6 @@ internal sealed class SettingsLoader(
     RaftProcess process, ILogger logger)
     : IHostedLifecycleService, IHealthCheck, IDisposable
 {
-    private static readonly TimeSpan RetryBackoff = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan WarningInterval = TimeSpan.FromSeconds(10);
 
     /// <summary>Below the second for which Kubernetes waits for a probe by default.</summary>
@@ -54,7 +53,7 @@ internal sealed class SettingsLoader(
         }
 
         subscription.Disposable = client.States
-            .RetryWhen(failures => failures.SelectMany(BackOffAfter))
+            .RetryRequests(process.LeaseScheduler, failure => obstacle = failure.Message)
             .Subscribe(latest => Load(latest.State, isStale: false), loadedRevision.OnError, loadedRevision.OnCompleted);
 
         using var warnings = process.Time.CreateTimer(_ => logger.SettingsAwaited(obstacle), null, WarningInterval, WarningInterval);
@@ -98,13 +97,6 @@ internal sealed class SettingsLoader(
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public void Dispose() => subscription.Dispose();
-
-    /// <summary>A rejection may end with the upgrade of a node. Any other failure is the halt of the node in this process.</summary>
-    private IObservable<long> BackOffAfter(Exception failure)
-    {
-        obstacle = failure.Message;
-        return failure is RaftRequestException ? Observable.Timer(RetryBackoff, process.LeaseScheduler) : Observable.Throw<long>(failure);
-    }
 
     /// <summary>Takes what any node in reach has. If none answers, the host starts with its other sources alone.</summary>
     private async Task LoadStaleAsync(CancellationToken cancellationToken)

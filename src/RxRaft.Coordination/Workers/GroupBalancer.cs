@@ -3,234 +3,228 @@ using System.Linq;
 
 namespace RxRaft.Hosting;
 
-/// <summary>Decides which member of a group owns which partition. Use an instance once, within one command.</summary>
-/// <remarks>
-/// A partition moves in two steps, as in Kafka's KIP-429 and KIP-848: it is revoked, and assigned again only when its owner has released
-/// it or is gone. All other partitions continue meanwhile. The next owner is chosen only then, so no plan can become outdated.
-/// </remarks>
-/// <param name="getOtherLoad">Returns for a holder of leases, and so for a process, the sum of its shares in all other groups.</param>
-internal sealed class GroupBalancer(GroupState group, LeaseTable leases, Func<Guid, int> getOtherLoad, ApplyContext context)
+/// <summary>Decides which member of a group should own which partition. Each rule reads only the members that it changes.</summary>
+internal static class GroupBalancer
 {
-    /// <summary>In the order of their ids. Every command comes here, so the balancer reads the tree of the members only once.</summary>
-    private readonly List<Seat> seats = [.. group.Members.Select(member => new Seat(member.Key, member.Value))];
+    /// <summary>After a member has lost failing work, it gets nothing for this time.</summary>
+    private static readonly TimeSpan Cooldown = TimeSpan.FromMinutes(1);
 
-    /// <summary>Those that can get partitions.</summary>
-    private List<Seat> assignees = [];
+    /// <summary>If the node is not removed within this time after all, its members get their shares back.</summary>
+    private static readonly TimeSpan DrainTime = TimeSpan.FromSeconds(30);
 
-    /// <summary>Whether unhealthy members get smaller shares. If all are unhealthy, they must still do the work.</summary>
-    private bool hasHealthyAssignee;
+    /// <summary>A death within this time after a member's first lifetime is early. In a crash loop, a new member waits as long.</summary>
+    private static readonly TimeSpan MinUptime = TimeSpan.FromSeconds(30);
 
-    private TimeSpan Now => context.ElapsedTime;
+    /// <summary>Longer than the five minutes that Kubernetes waits at most before a restart.</summary>
+    private static readonly TimeSpan CrashMemory = TimeSpan.FromMinutes(6);
 
-    public (GroupState Group, LeaseTable Leases) Run()
+    private static readonly TimeSpan AbandonedMemory = TimeSpan.FromHours(1);
+
+    /// <summary>So many equal members are compared by the load of their processes. Their ids are random, so it is a fair sample.</summary>
+    private const int MaxCandidates = 16;
+
+    /// <remarks>In a crash loop, each start would take partitions, and keep them idle until its lease expires.</remarks>
+    public static void Join(this GroupEditor group, MemberReport report, Guid holder, TimeSpan lifetime)
     {
-        ChooseAssignees();
-        foreach (var seat in seats) CountAssignments(seat);
-        ComputeShares();
-        foreach (var seat in assignees) EndQuarantineIfProven(seat);
-        var isProbeDue = hasHealthyAssignee && assignees.Exists(seat => seat.IsUnhealthy && seat.Held < seat.Share);
-        foreach (var seat in seats) RevokeAboveShare(seat, isProbeDue);
-        if (assignees is not [] && !leases.IsPaused) AssignFree();
-
-        var changed = seats.Where(seat => seat.HasChanged).Select(seat => KeyValuePair.Create(seat.Id, seat.Member));
-        return (group with { Members = group.Members.SetItems(changed), NextReview = FindNextReview() }, leases);
+        var provenAt = group.Now + lifetime;
+        var waitsUntil = group.CountRecentCrashes() >= 2 ? provenAt + MinUptime : default;
+        group.SetMember(report.Member.Id, new(report.Value, holder, report.Partitions, provenAt) { WaitsUntil = waitsUntil });
     }
 
-    /// <summary>The number of partitions changes only when no work runs under the old one.</summary>
-    private void ChooseAssignees()
+    public static void SetReadiness(this GroupEditor group, Guid id, bool hasWork, string? failedCheck)
     {
-        var willing = seats.FindAll(seat => seat.Member.HasWork);
-        var eligible = willing.Exists(seat => seat.Member.WaitsUntil <= Now) ? willing.FindAll(seat => !IsWaiting(seat.Member)) : willing;
-        var wanted = ChooseNumberOfPartitions(eligible.ConvertAll(seat => seat.Member));
-        if (wanted != group.Partitions)
-        {
-            if (seats.Exists(seat => !seat.Member.Assignments.IsEmpty)) return;
+        if (group.State.Members[id] is var before && (before.HasWork, before.FailedCheck) == (hasWork, failedCheck)) return;
 
-            group = group with { Partitions = wanted, Failing = group.Failing.Clear() };
+        group.Update(id, member => member with { HasWork = hasWork, FailedCheck = failedCheck });
+        if (hasWork && failedCheck is null) group.Newcomers.Add(id);
+        else group.Evict(id, hasWork ? Revocation.Unhealthy : Revocation.NoWork);
+    }
+
+    /// <param name="hasDied">False if it has left on request.</param>
+    public static void Remove(this GroupEditor group, Guid id, bool hasDied)
+    {
+        var member = group.State.Members[id];
+        group.Evict(id, Revocation.NoWork);
+        foreach (var number in member.Owned) group.Release(number);
+        group.SetMember(id, member: null);
+
+        var state = group.Now >= member.ProvenAt + MinUptime ? group.State with { EarlyCrashes = 0 } : group.State;
+        group.State = !hasDied ? state with { KeptUntil = default }
+            : member.HasWork ? state with { KeptUntil = group.Now + AbandonedMemory }
+            : state;
+        if (hasDied && member.HasWork && group.Now < member.ProvenAt + MinUptime)
+            group.State = group.State with { EarlyCrashes = Math.Min(group.CountRecentCrashes() + 1, 2), LastEarlyCrash = group.Now };
+    }
+
+    public static void Drain(this GroupEditor group, Guid id)
+    {
+        group.Update(id, member => member with { ExcludedUntil = group.Now + DrainTime, IsQuarantined = false, Probe = null });
+        group.Evict(id, Revocation.Drain);
+    }
+
+    /// <summary>Records what the owner of a partition says about its work.</summary>
+    public static void Record(this GroupEditor group, PartitionReport report)
+    {
+        var (number, record) = (report.Number, group.State.Records[report.Number]);
+        if (report.IsReleased && record.Assignment!.Revocation is not null)
+        {
+            group.Release(number);
+            return;
         }
 
-        assignees = eligible.FindAll(seat => seat.Member.Partitions == wanted);
-        foreach (var seat in assignees) (seat.IsAssignee, seat.Member) = (true, EndWaits(seat.Member));
-        hasHealthyAssignee = assignees.Exists(seat => !seat.IsUnhealthy);
+        group.State = group.State with { Stuck = report.IsStuck ? group.State.Stuck.Add(number) : group.State.Stuck.Remove(number) };
+        if (report.HasProgress) group.RecordProgress(number, record);
+        else if (report.Error is not "" && report.Failures != record.Failure?.Count) group.RecordFailure(report, record);
     }
 
-    /// <summary>After a crash loop, a new member keeps what it has got when no other one could take it.</summary>
-    private bool IsWaiting(MemberState member) => member.WaitsUntil > Now && (member.IsDraining || member.Share == 0);
-
-    /// <summary>Returns the number that most members ask for. While a run hangs, no other could start, so the old one stays.</summary>
-    /// <remarks>One process in a crash loop leaves many members behind, so a vote for another number must outlast a lease.</remarks>
-    private int ChooseNumberOfPartitions(List<MemberState> members)
+    /// <summary>Gives targets to the free partitions, and moves as few others as it takes until shares differ by at most one.</summary>
+    public static void Balance(this GroupEditor group)
     {
-        if (members.TrueForAll(member => member.Partitions == group.Partitions)) return group.Partitions;
-        if (seats.Exists(seat => seat.Member.Assignments.Exists(one => one.Health == WorkHealth.Stuck))) return group.Partitions;
-
-        var voting = members.FindAll(member => member.Partitions == group.Partitions || member.VotesFrom <= Now);
-        return (voting is [] ? members : voting).CountBy(member => member.Partitions)
-            .OrderByDescending(votes => votes.Value).ThenByDescending(votes => votes.Key == group.Partitions).ThenBy(votes => votes.Key)
-            .First().Key;
-    }
-
-    private MemberState EndWaits(MemberState member)
-    {
-        if (member.WaitsUntil > TimeSpan.Zero && member.WaitsUntil <= Now)
-            member = member with { WaitsUntil = default, IsDraining = false };
-        if (member.Quarantine is { IsInCooldown: true } quarantine && quarantine.CooldownEnd <= Now)
-            member = member with { Quarantine = quarantine with { CooldownEnd = default } };
-        return member;
-    }
-
-    private void CountAssignments(Seat seat)
-    {
-        for (var i = 0; i < seat.Member.Assignments.Count; i++)
+        group.ChooseNumberOfPartitions();
+        foreach (var number in group.State.Stuck) group.MoveAway(number);
+        if (!group.State.Receivers.IsEmpty)
         {
-            var assignment = seat.Member.Assignments[i];
-            if (!IsInShare(assignment)) continue;
-
-            seat.Held++;
-            if (!assignment.IsProbe) seat.Proven++;
-        }
-    }
-
-    /// <summary>Failing partitions count in no share, so that their moves do not make other partitions move.</summary>
-    private bool IsInShare(Assignment assignment) =>
-        assignment is { IsRevoked: false, Health: not WorkHealth.Failing } && !group.Failing.ContainsKey(assignment.Number);
-
-    /// <summary>Shares differ by at most one, except that unhealthy members may have less.</summary>
-    private void ComputeShares()
-    {
-        var (others, rest) = (assignees.ToList(), group.Partitions);
-        foreach (var unhealthy in assignees.Where(seat => hasHealthyAssignee && seat.IsUnhealthy).OrderBy(GetCapacity))
-        {
-            if (GetCapacity(unhealthy) > rest / others.Count) break;
-
-            unhealthy.Share = GetCapacity(unhealthy);
-            rest -= unhealthy.Share;
-            others.Remove(unhealthy);
+            foreach (var number in group.State.Free) group.SetTarget(number, group.ChooseReceiver(), Revocation.Balance);
+            while (group.State.Receivers.Min is { Standing: <= MemberStanding.Waiting } ready && group.TryFill(ready)) { }
+            while (group.FindFirst(MemberStanding.AwaitsProbe) is { } quarantined && group.TryProbe(quarantined)) { }
+            foreach (var id in group.Newcomers) group.SpreadTo(id);
         }
 
-        // The larger shares go to the processes with the least other work. Among those, the fewest partitions move.
-        var (share, largerShares) = Math.DivRem(rest, Math.Max(others.Count, 1));
-        foreach (var seat in others) seat.Share = share;
-        var ranking = others.OrderBy(seat => getOtherLoad(seat.Member.Lease.Holder)).ThenByDescending(seat => seat.Held);
-        foreach (var seat in ranking.Take(largerShares)) seat.Share++;
-
-        static int GetCapacity(Seat unhealthy) => unhealthy.Proven + (unhealthy.Member.Quarantine!.IsInCooldown ? 0 : 1);
+        group.Reconcile();
     }
 
-    /// <summary>A member whose cooldown is over, and that does its whole share, needs no probe.</summary>
-    private static void EndQuarantineIfProven(Seat seat)
+    private static int CountRecentCrashes(this GroupEditor group) =>
+        group.Now < group.State.LastEarlyCrash + CrashMemory ? group.State.EarlyCrashes : 0;
+
+    private static void RecordProgress(this GroupEditor group, int number, PartitionRecord record)
     {
-        if (seat.Member.Quarantine is { IsInCooldown: false } && seat.Proven >= Math.Max(1, seat.Share))
-            seat.Member = seat.Member with { Quarantine = null };
-    }
+        if (record is { Failure: null, Assignment.History: null }) return;
 
-    /// <summary>Revokes what keeps failing here, and the surplus: the newest, whose caches have had the least time to fill.</summary>
-    /// <param name="isProbeDue">Then the oldest go instead. A failed probe returns as the newest, and would be chosen again.</param>
-    private void RevokeAboveShare(Seat seat, bool isProbeDue)
-    {
-        if (seat.Member.Share != seat.Share) seat.Member = seat.Member with { Share = seat.Share };
-        if (seat.Held == seat.Member.Assignments.Count && seat.Held <= seat.Share) return;
-
-        var counted = seat.Member.Assignments.Where(IsInShare);
-        Revoke(seat, surplus: [.. isProbeDue ? counted.SkipLast(seat.Share) : counted.Skip(seat.Share)]);
-    }
-
-    private void Revoke(Seat seat, System.Collections.Generic.HashSet<Assignment> surplus)
-    {
-        if (!seat.Member.Assignments.Exists(MustMove)) return;
-
-        (seat.Member, leases) = seat.Member.Revoke(MustMove, leases, context);
-        seat.Held -= surplus.Count;
-
-        bool MustMove(Assignment one) =>
-            !one.IsRevoked && (!seat.IsAssignee || surplus.Contains(one) || (one.Health == WorkHealth.Failing && assignees.Count > 1));
-    }
-
-    private void AssignFree()
-    {
-        if (seats.Sum(seat => seat.Member.Assignments.Count) == group.Partitions) return;
-
-        var owned = seats.SelectMany(seat => seat.Member.Assignments).Select(assignment => assignment.Number);
-        var free = Enumerable.Range(0, group.Partitions).Except(owned).ToLookup(group.Failing.ContainsKey);
-        var open = new PriorityQueue<Seat, (int Held, Guid Id)>();
-        foreach (var seat in assignees) EnqueueIfRoom(seat);
-        foreach (var number in free[false])
+        group.SetFailure(number, failure: null);
+        if (record.Assignment!.History is not null) group.UpdateAssignment(number, assignment => assignment with { History = null });
+        group.Update(record.Owner!.Value, member => member with
         {
-            var seat = open.Dequeue();
-            var probe = hasHealthyAssignee ? seat.Member.Quarantine : null;
-            Assign(seat, number, probe?.Probation ?? TimeSpan.Zero, isProbe: probe is not null);
-            seat.Held++;
-            EnqueueIfRoom(seat);
+            FailedHere = member.FailedHere.Remove(number),
+            ExcludedUntil = member.IsQuarantined ? default : member.ExcludedUntil,
+            IsQuarantined = false,
+            Probe = null,
+        });
+    }
+
+    private static void RecordFailure(this GroupEditor group, PartitionReport report, PartitionRecord record)
+    {
+        // A lower number shows progress between two reports.
+        var (number, earlier) = (report.Number, record.Failure?.Count < report.Failures ? record.Failure : null);
+        group.SetFailure(number, new(
+            report.Failures, earlier?.Since ?? group.Now, earlier?.SinceDate ?? group.Table.Context.WallClock, group.Now,
+            ForeignNames.Clean(report.Error), report.ReportsProgress));
+        if (record.Target is not { } owner || owner != record.Owner) return;
+
+        group.Update(owner, member => member with { FailedHere = member.FailedHere.Add(number) });
+        if (group.State.Records[number].KeepsFailing || group.State.Members[owner].Probe == number) group.MoveAway(number);
+    }
+
+    /// <summary>Moves a partition to a member at which no work fails. In an outage of a shared store there is none, so it stays.</summary>
+    private static void MoveAway(this GroupEditor group, int number)
+    {
+        if (group.State.Records[number] is not { Target: { } owner } record || owner != record.Owner) return;
+
+        var receiver = group.State.Receivers.Take(2).Where(rank => rank.Id != owner && rank.Standing <= MemberStanding.AwaitsProbe);
+        if (!receiver.Any()) return;
+
+        var cause = group.State.Stuck.Contains(number) ? "a stuck run" : record.Failure?.Error;
+        group.Update(owner, member => member with { IsQuarantined = true, QuarantineCause = cause, ExcludedUntil = group.Now + Cooldown });
+        group.SetTarget(number, group.ChooseReceiver(), Revocation.Failure);
+    }
+
+    /// <summary>Returns the best member with the fewest partitions. Of equal ones, that whose process has the least other work.</summary>
+    private static Guid ChooseReceiver(this GroupEditor group)
+    {
+        var first = group.State.Receivers.Min;
+        return group.State.Receivers.Take(MaxCandidates)
+            .TakeWhile(rank => (rank.Standing, rank.Count) == (first.Standing, first.Count))
+            .MinBy(rank => group.GetProcessLoad(rank.Id)).Id;
+    }
+
+    private static MemberRank? FindFirst(this GroupEditor group, MemberStanding standing)
+    {
+        var index = ~group.State.Receivers.IndexOf(new(standing, Count: -1, Guid.Empty));
+        return index < group.State.Receivers.Count && group.State.Receivers[index] is var rank && rank.Standing == standing ? rank : null;
+    }
+
+    private static bool TryFill(this GroupEditor group, MemberRank receiver)
+    {
+        var donor = group.State.Donors.Max;
+        if (donor.Count < receiver.Count + 2) return false;
+
+        group.MoveOne(donor.Id, receiver.Id);
+        return true;
+    }
+
+    /// <summary>Gives a quarantined member one partition. If it has its share anyway, there is nothing to keep from it.</summary>
+    private static bool TryProbe(this GroupEditor group, MemberRank receiver)
+    {
+        var donor = group.State.Donors.Max;
+        if (donor.Count < receiver.Count + 2)
+        {
+            group.Update(receiver.Id, member => member with { IsQuarantined = false });
+            return true;
         }
 
-        var working = free[true].Any() ? assignees.Where(seat => seat.Member.HasWorkingPartition).ToHashSet() : [];
-        foreach (var number in free[true])
-            Assign(ChooseNextOwner(group.Failing[number], working), number, group.Failing[number].Probation, isProbe: false);
+        // The failures of several probes would add up, and raise the alarm for work that runs well at its owner.
+        var number = group.State.Members[donor.Id].Share.Max.Number;
+        if (group.State.Records[number].Failure is not null) return false;
 
-        void EnqueueIfRoom(Seat seat)
+        group.SetTarget(number, receiver.Id, Revocation.Probe);
+        return true;
+    }
+
+    /// <summary>Gives a partition to a new member that has got none, if its process has far less work. So singletons spread out.</summary>
+    private static void SpreadTo(this GroupEditor group, Guid id)
+    {
+        if (group.State.Members.GetValueOrDefault(id) is not { Standing: MemberStanding.Ready, Load: 0 }) return;
+        if (group.State.Donors.IsEmpty || group.Table.HasRunningJob(group.Name)) return;
+
+        var donor = group.State.Donors.Max.Id;
+        if (group.GetProcessLoad(donor) >= group.GetProcessLoad(id) + 2) group.MoveOne(donor, id);
+    }
+
+    private static void MoveOne(this GroupEditor group, Guid from, Guid to) =>
+        group.SetTarget(group.State.Members[from].Share.Max.Number, to, Revocation.Balance);
+
+    private static int GetProcessLoad(this GroupEditor group, Guid id) => group.Table.GetLoad(group.State.Members[id].Holder);
+
+    /// <summary>Follows the number that most members ask for, as soon as no work runs under the old one.</summary>
+    /// <remarks>
+    /// One process in a crash loop leaves many members behind, so a vote for another number must outlast a lease. While a run hangs, no
+    /// other could start under a new number, so the old one stays. A second attempt waits, or slow work would never get the new one.
+    /// </remarks>
+    private static void ChooseNumberOfPartitions(this GroupEditor group)
+    {
+        var current = group.State.Partitions;
+        var elected = group.State.Votes
+            .Where(vote => vote.Value.Working > 0)
+            .OrderByDescending(vote => vote.Key == current ? vote.Value.Working : vote.Value.Proven)
+            .ThenByDescending(vote => (vote.Key == current, vote.Value.Working))
+            .Select(vote => vote.Key)
+            .FirstOrDefault(current);
+        var isPutOff = !group.State.Stuck.IsEmpty && group.State is not { IsChanging: true, WasChangePutOff: true };
+        var wasPutOff = elected != current && (group.State.WasChangePutOff || (isPutOff && group.State.IsChanging));
+        if (wasPutOff != group.State.WasChangePutOff) group.State = group.State with { WasChangePutOff = wasPutOff };
+
+        var wanted = isPutOff ? current : elected;
+        if (wanted != current && group.State.OwnedCount == 0)
         {
-            if (seat.Held < seat.Share) open.Enqueue(seat, (seat.Held, seat.Id));
+            group.Reset(wanted);
         }
-    }
-
-    /// <summary>Prefers a member at which it has not failed, then one that is known to work. No member is left out for ever.</summary>
-    /// <remarks>The first move spreads the partitions of an unhealthy member. Later moves follow the order of the ids.</remarks>
-    private Seat ChooseNextOwner(FailingPartition partition, System.Collections.Generic.HashSet<Seat> working) => assignees.MinBy(seat => (
-        partition.FailedAt.IndexOf(seat.Id),
-        seat.IsUnhealthy,
-        !working.Contains(seat),
-        partition.FailedAt is [_] ? seat.Member.Assignments.Count : seat.Id > partition.FailedAt[^1] ? 0 : 1))!;
-
-    private void Assign(Seat seat, int number, TimeSpan probation, bool isProbe)
-    {
-        (seat.Member, leases) = seat.Member.Assign(Create, leases, context);
-
-        Assignment Create(long token) => new(number, token, FirstToken: token, context.WallClock)
+        else if ((wanted != current) != group.State.IsChanging)
         {
-            IsProbe = isProbe,
-            Health = probation > TimeSpan.Zero ? WorkHealth.Unproven : WorkHealth.Working,
-            Probation = probation,
-        };
-    }
-
-    private TimeSpan FindNextReview()
-    {
-        var next = seats is [] ? group.KeptUntil : TimeSpan.MaxValue;
-        foreach (var member in seats.Select(seat => seat.Member))
-        {
-            Consider(member.WaitsUntil);
-            if (member.Quarantine is { } quarantine) Consider(quarantine.CooldownEnd);
-            if (member.Partitions != group.Partitions) Consider(member.VotesFrom);
+            group.State = group.State with { IsChanging = wanted != current };
+            foreach (var id in group.State.Members.Keys)
+            {
+                group.Update(id, member => member);
+                group.Evict(id, Revocation.NewNumber);
+            }
         }
-
-        return next;
-
-        void Consider(TimeSpan time) => next = time > Now ? Durations.Min(next, time) : next;
-    }
-
-    /// <summary>One member while the balancer works on it.</summary>
-    private sealed class Seat(Guid id, MemberState before)
-    {
-        private MemberState? changed;
-
-        public Guid Id => id;
-
-        public MemberState Member { get => changed ?? before; set => changed = value; }
-
-        /// <summary>A member that has not changed must stay the same object, so that its observer is not asked again.</summary>
-        public bool HasChanged => !ReferenceEquals(Member, before);
-
-        public bool IsUnhealthy => Member.Quarantine is not null;
-
-        public bool IsAssignee { get; set; }
-
-        /// <summary>The number of partitions that it should have after this command.</summary>
-        public int Share { get; set; }
-
-        /// <summary>The number of its partitions that count in its share.</summary>
-        public int Held { get; set; }
-
-        /// <summary>The number of those that are not probes.</summary>
-        public int Proven { get; set; }
     }
 }

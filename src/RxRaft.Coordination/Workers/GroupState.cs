@@ -6,25 +6,43 @@ using System.Text.Json.Serialization;
 namespace RxRaft.Hosting;
 
 /// <summary>The members of one group and their partitions, in the replicated state. Times are those of the replicated clock.</summary>
-/// <remarks>These methods record what has happened. The <see cref="GroupBalancer"/> then decides what moves.</remarks>
-/// <param name="Partitions">The number under which all current assignments were made.</param>
-internal sealed record GroupState(int Partitions, ImmutableSortedDictionary<Guid, MemberState> Members)
+/// <remarks>A <see cref="GroupEditor"/> changes it, and keeps the indexes in step.</remarks>
+internal sealed record GroupState
 {
-    /// <summary>A death within this time after a join is early. After a crash loop, a new member waits this long for partitions.</summary>
-    public static readonly TimeSpan MinUptime = TimeSpan.FromSeconds(30);
+    /// <summary>The number under which all current assignments were made.</summary>
+    public int Partitions { get; init; }
 
-    /// <summary>Longer than the five minutes that Kubernetes waits at most before a restart.</summary>
-    private static readonly TimeSpan CrashMemory = TimeSpan.FromMinutes(6);
+    /// <summary>Whether all work is being stopped, because most members ask for another number.</summary>
+    public bool IsChanging { get; init; }
 
-    /// <summary>Limits the size of the state in an outage of a store that all partitions use.</summary>
-    private const int RememberedOwners = 8;
+    /// <summary>Whether the change that the members ask for was already put off once, because a run was stuck.</summary>
+    public bool WasChangePutOff { get; init; }
 
-    private static readonly TimeSpan AbandonedMemory = TimeSpan.FromHours(1);
+    public ImmutableSortedDictionary<Guid, MemberState> Members { get; init; } = ImmutableSortedDictionary<Guid, MemberState>.Empty;
 
-    private static readonly TimeSpan DrainTime = TimeSpan.FromSeconds(30);
+    /// <summary>By their numbers. A partition that nothing has happened to yet is missing.</summary>
+    public ImmutableSortedDictionary<int, PartitionRecord> Records { get; init; } = ImmutableSortedDictionary<int, PartitionRecord>.Empty;
 
-    /// <summary>The partitions whose work has kept failing, and has not run anywhere since. They count in no member's share.</summary>
-    public ImmutableSortedDictionary<int, FailingPartition> Failing { get; init; } = ImmutableSortedDictionary<int, FailingPartition>.Empty;
+    /// <summary>The partitions without a target.</summary>
+    public ImmutableSortedSet<int> Free { get; init; } = [];
+
+    /// <summary>The partitions whose work ignores its cancellation.</summary>
+    public ImmutableSortedSet<int> Stuck { get; init; } = [];
+
+    /// <summary>The members that can own partitions, by their standing and then by their load. The first one gets the next.</summary>
+    public ImmutableSortedSet<MemberRank> Receivers { get; init; } = [];
+
+    /// <summary>The members that have a share, by its size alone. The last one gives the next partition away.</summary>
+    public ImmutableSortedSet<MemberRank> Donors { get; init; } = [];
+
+    /// <summary>For each number of partitions above 0, how many members ask for it.</summary>
+    public ImmutableSortedDictionary<int, Votes> Votes { get; init; } = ImmutableSortedDictionary<int, Votes>.Empty;
+
+    /// <summary>The number of partitions that have an owner.</summary>
+    public int OwnedCount { get; init; }
+
+    /// <summary>The latest <see cref="PartitionPlace.Order"/>.</summary>
+    public long LastOrder { get; init; }
 
     /// <summary>How many members in a row have died soon after their join.</summary>
     public int EarlyCrashes { get; init; }
@@ -34,146 +52,71 @@ internal sealed record GroupState(int Partitions, ImmutableSortedDictionary<Guid
     /// <summary>Without members, the group stays until then, so that an alarm can report it.</summary>
     public TimeSpan KeptUntil { get; init; }
 
-    /// <summary>When the next wait of a member ends, or the empty group is removed; the maximum for never.</summary>
-    public TimeSpan NextReview { get; init; } = TimeSpan.MaxValue;
-
     /// <summary>False if its workers have all left, and only members without partitions remain, such as routers.</summary>
     [JsonIgnore]
-    public bool NeedsOwners => KeptUntil > TimeSpan.Zero || Members.Values.Any(member => member.Partitions > 0);
+    public bool NeedsOwners => KeptUntil > TimeSpan.Zero || !Votes.IsEmpty;
 
-    public static GroupState Create(int partitions) => new(partitions, ImmutableSortedDictionary<Guid, MemberState>.Empty);
+    public PartitionRecord GetRecord(int number) => Records.GetValueOrDefault(number) ?? PartitionRecord.Unused;
 
-    public GroupState SetMember(Guid id, MemberState member) => this with { Members = Members.SetItem(id, member) };
+    public IEnumerable<Assignment> GetAssignments(MemberState member) => member.Owned.Select(number => Records[number].Assignment!);
 
-    /// <remarks>In a crash loop, each start would take partitions, and keep them idle until its lease expires.</remarks>
-    public MemberState CreateMember(WorkerCommand.Join join, TimeSpan now) =>
-        new(join.Value, join.Lease, join.Partitions, StableAfter: now + MinUptime + join.Lifetime)
-        {
-            WaitsUntil = CountRecentCrashes(now) >= 2 ? now + MinUptime + join.Lifetime : TimeSpan.Zero,
-        };
+    /// <summary>Returns what each partition is doing.</summary>
+    public IEnumerable<(int Number, PartitionState State)> GetPartitions() =>
+        Enumerable.Range(0, NeedsOwners ? Partitions : 0).Select(number => (number, GetState(number)));
 
-    /// <param name="hasDied">False if it has left on request.</param>
-    public GroupState Remove(Guid id, bool hasDied, TimeSpan now)
+    public PartitionState GetState(int number) => GetRecord(number) switch
     {
-        var member = Members[id];
-        var rest = this with { Members = Members.Remove(id) };
-        if (!hasDied) return rest with { EarlyCrashes = now >= member.StableAfter ? 0 : EarlyCrashes, KeptUntil = TimeSpan.Zero };
-        if (!member.HasWork) return rest;
-
-        var remembered = rest with { KeptUntil = now + AbandonedMemory };
-        return now >= member.StableAfter
-            ? remembered with { EarlyCrashes = 0 }
-            : remembered with { EarlyCrashes = Math.Min(CountRecentCrashes(now) + 1, 2), LastEarlyCrash = now };
-    }
-
-    public GroupState Record(WorkerCommand.Report report, TimeSpan now)
-    {
-        var (id, member) = (report.Member.Id, Members[report.Member.Id]);
-        var (released, changes) = (report.Released.ToHashSet(), report.Health.ToLookup(change => change.Token));
-        var (group, assignments) = (this, new List<Assignment>());
-        foreach (var assignment in member.Assignments.Where(one => !released.Contains(one.Token)))
-        {
-            var updated = assignment;
-            foreach (var change in changes[assignment.Token].Where(change => change.Health != assignment.Health).Take(1))
-                (group, updated) = group.RecordHealth(id, assignment, change, now);
-            assignments.Add(updated);
-        }
-
-        return group.SetMember(id, group.Members[id] with
-        {
-            Sequence = report.Sequence,
-            HasReported = true,
-            HasWork = report.HasWork,
-            Node = report.Node,
-            Assignments = [.. assignments],
-        });
-    }
-
-    /// <summary>Takes the shares from a node's members for a while. If the node is not removed after all, they get them back.</summary>
-    public GroupState Drain(ulong node, TimeSpan now) => Members.Where(member => member.Value.Node == node)
-        .Aggregate(this, (group, member) => group.SetMember(member.Key, member.Value.Drain(until: now + DrainTime)));
-
-    /// <summary>Returns what each partition is doing, with the lease of its owner if it has one.</summary>
-    public IEnumerable<(int Number, PartitionState State, LeaseId? Owner)> GetPartitions()
-    {
-        var owners = Members.Values
-            .SelectMany(member => member.Assignments, (member, assignment) => (member.Lease, Assignment: assignment))
-            .ToDictionary(owner => owner.Assignment.Number);
-        return Enumerable.Range(0, NeedsOwners ? Partitions : 0).Select(number => owners.TryGetValue(number, out var owner)
-            ? (number, GetState(owner.Assignment), owner.Lease)
-            : (number, PartitionState.Unowned, (LeaseId?)null));
-    }
-
-    public MemberStanding GetStanding(MemberState member) =>
-        !member.HasWork ? MemberStanding.NoWork
-        : member.Partitions != Partitions ? MemberStanding.OtherNumber
-        : member.Quarantine is { IsInCooldown: true } ? MemberStanding.Unhealthy
-        : member is { Share: 0, WaitsUntil.Ticks: > 0 } ? MemberStanding.Waiting
-        : MemberStanding.Ready;
-
-    public PartitionState GetState(Assignment assignment) =>
-        assignment.Health == WorkHealth.Stuck ? PartitionState.Stuck
-        : assignment.Health == WorkHealth.Failing || IsProbablyFailing(assignment.Number) ? PartitionState.Failing
-        : assignment.IsRevoked ? PartitionState.Stopping
-        : PartitionState.Working;
-
-    /// <remarks>Work that has run for long between its failures, and has failed at one member only, probably runs at the next.</remarks>
-    private bool IsProbablyFailing(int number) => Failing.GetValueOrDefault(number) is { } failing
-        && (failing.FailedAt.Count > 1 || failing.Probation < 2 * Supervisor.UnhealthyAfter);
-
-    private int CountRecentCrashes(TimeSpan now) => now < LastEarlyCrash + CrashMemory ? EarlyCrashes : 0;
-
-    private (GroupState, Assignment) RecordHealth(Guid id, Assignment assignment, HealthChange change, TimeSpan now)
-    {
-        var probation = Durations.Min(Durations.Max(change.Probation, Supervisor.UnhealthyAfter), Supervisor.MaxProbation);
-        var changed = assignment with { Health = change.Health };
-        return change.Health switch
-        {
-            WorkHealth.Failing when assignment.IsProbe => (MarkAsUnhealthy(id, probation, now), changed),
-            WorkHealth.Failing => (MarkAsFailing(assignment.Number, id, probation, now), changed),
-            WorkHealth.Working => (RecordSuccess(id, assignment, now), changed with { IsProbe = false, Probation = TimeSpan.Zero }),
-            WorkHealth.Stuck => (this, changed),
-            _ => (this, assignment),
-        };
-    }
-
-    private GroupState MarkAsFailing(int number, Guid owner, TimeSpan probation, TimeSpan now)
-    {
-        var others = Failing.GetValueOrDefault(number)?.FailedAt.Remove(owner) ?? [];
-        return this with { Failing = Failing.SetItem(number, new([.. others.TakeLast(RememberedOwners - 1), owner], now, probation)) };
-    }
-
-    /// <remarks>Only a success elsewhere shows that a member is unhealthy. Otherwise the cause may be the partition or a store.</remarks>
-    private GroupState RecordSuccess(Guid id, Assignment assignment, TimeSpan now)
-    {
-        var failing = Failing.GetValueOrDefault(assignment.Number);
-        if (failing is null && !assignment.IsProbe) return this;
-
-        var recovered = Members[id] with { Quarantine = null, LastRecovery = now };
-        var group = SetMember(id, recovered) with { Failing = Failing.Remove(assignment.Number) };
-        if (failing is null) return group;
-
-        return failing.FailedAt.Where(other => other != id && IsToBlame(other, failing))
-            .Aggregate(group, (current, other) => current.MarkAsUnhealthy(other, failing.Probation, now));
-    }
-
-    /// <remarks>The cause of a failure may have ended since. So only the last one counts against a member whose other work runs.</remarks>
-    private bool IsToBlame(Guid id, FailingPartition partition) => Members.GetValueOrDefault(id) is { } member
-        && member.LastRecovery <= partition.LastFailure
-        && (id == partition.FailedAt[^1] || !member.HasWorkingPartition);
-
-    private GroupState MarkAsUnhealthy(Guid id, TimeSpan probation, TimeSpan now) => Members.GetValueOrDefault(id) is { } member
-        ? SetMember(id, member with { Quarantine = Quarantine.Continue(member.Quarantine, probation, now) })
-        : this;
+        { Assignment: null } => PartitionState.Unowned,
+        _ when Stuck.Contains(number) => PartitionState.Stuck,
+        { KeepsFailing: true } => PartitionState.Failing,
+        { Assignment.Revocation: not null } => PartitionState.Stopping,
+        _ => PartitionState.Working,
+    };
 }
 
-/// <param name="FailedAt">The latest members at which it has failed, each once, oldest first. Never empty.</param>
-/// <param name="LastFailure">When the last of them has reported that.</param>
-/// <param name="Probation">How long it must run at its next owner.</param>
-internal sealed record FailingPartition(ImmutableList<Guid> FailedAt, TimeSpan LastFailure, TimeSpan Probation);
+/// <summary>One partition. It moves in two steps, as in Kafka's KIP-848: the owner releases it, and only then the target gets it.</summary>
+/// <param name="Target">The member that should own it; null if none can.</param>
+/// <param name="Order">See <see cref="PartitionPlace.Order"/>.</param>
+/// <param name="Owner">The member that has the assignment; null without one.</param>
+/// <param name="Failure">Null unless its work has failed since its latest progress, at any owner.</param>
+internal sealed record PartitionRecord(Guid? Target, long Order, Guid? Owner, Assignment? Assignment, PartitionFailure? Failure)
+{
+    public static readonly PartitionRecord Unused = new(null, 0, null, null, null);
+
+    /// <summary>The wall-clock time at which its owner has got it.</summary>
+    public DateTimeOffset Since { get; init; }
+
+    [JsonIgnore]
+    public bool KeepsFailing => Failure is { Count: >= FailureStreak.FailuresToMove };
+}
+
+/// <summary>A <see cref="FailureStreak"/> in the replicated state. It belongs to the work, so it survives each move.</summary>
+/// <param name="SinceDate">The wall-clock time of the first failure, for operators.</param>
+/// <param name="ReportsProgress">See <see cref="Supervisor.ReportsProgress"/>.</param>
+internal sealed record PartitionFailure(
+    int Count, TimeSpan Since, DateTimeOffset SinceDate, TimeSpan Last, string Error, bool ReportsProgress)
+{
+    [JsonIgnore]
+    public bool NeedsAlarm => FailureStreak.NeedsAlarm(Count, Last - Since);
+
+    /// <summary>Returns what is left of the backoff.</summary>
+    public TimeSpan GetDelay(TimeSpan now) => Durations.Max(Last + FailureStreak.GetBackoff(Count) - now, TimeSpan.Zero);
+}
+
+/// <summary>One ownership of a partition.</summary>
+/// <param name="Token">Its fencing token. A process that returns with a new lease gets new ones.</param>
+/// <param name="FirstToken">The token with which the member has become the owner.</param>
+/// <param name="History">Null unless the work has to show progress here.</param>
+/// <param name="Revocation">Why the owner must end its work and release it; null if it may keep it. This is never taken back.</param>
+internal sealed record Assignment(int Number, long Token, long FirstToken, WorkHistory? History = null, Revocation? Revocation = null);
+
+/// <summary>The numbers are stored.</summary>
+internal enum Revocation { Balance = 0, Failure = 1, NewNumber = 2, Drain = 3, NoWork = 4, Operator = 5, Unhealthy = 6, Probe = 7 }
+
+/// <param name="All">The members that ask for the number.</param>
+/// <param name="Working">Those of them that have work.</param>
+/// <param name="Proven">Those of the latter that are <see cref="MemberState.IsProven"/>.</param>
+internal readonly record struct Votes(int All, int Working, int Proven);
 
 /// <summary>What operators see of a partition, in lower case.</summary>
 internal enum PartitionState { Working, Stopping, Failing, Stuck, Unowned }
-
-/// <summary>Whether a member gets its share, or why not.</summary>
-internal enum MemberStanding { Ready, NoWork, OtherNumber, Unhealthy, Waiting }

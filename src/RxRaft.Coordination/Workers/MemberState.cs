@@ -1,112 +1,132 @@
 using System.Collections.Immutable;
-using System.Linq;
 using System.Text.Json.Serialization;
 
 namespace RxRaft.Hosting;
 
 /// <summary>One member of a group, in the replicated state. Times are those of the replicated clock.</summary>
+/// <param name="Holder">Identifies its process.</param>
 /// <param name="Partitions">The number of partitions that it has asked for. It gets some only while its group has that number.</param>
-/// <param name="StableAfter">If its lease expires before this time, it has died soon after its start.</param>
-internal sealed record MemberState(string Value, LeaseId Lease, int Partitions, TimeSpan StableAfter)
+/// <param name="ProvenAt">A lifetime after its join. A member that is still there has outlasted a lease, and so has really run.</param>
+internal sealed record MemberState(string Value, Guid Holder, int Partitions, TimeSpan ProvenAt)
 {
-    /// <summary>Oldest first.</summary>
-    public ImmutableList<Assignment> Assignments { get; init; } = [];
-
-    /// <summary>The latest token of its lease. Each assignment or revocation issues a new one, which its renewals must show.</summary>
-    public long Token { get; init; }
-
-    /// <summary>The sequence number of its latest report.</summary>
-    public long Sequence { get; init; }
-
-    /// <summary>Whether it has reported since its latest join, and so has seen the answer to that.</summary>
-    public bool HasReported { get; init; }
-
     /// <summary>Whether it wants partitions.</summary>
     public bool HasWork { get; init; }
 
-    /// <summary>The number of partitions that it should have.</summary>
-    public int Share { get; init; }
+    /// <inheritdoc cref="MemberReport.FailedCheck"/>
+    public string? FailedCheck { get; init; }
 
-    /// <summary>The id of the node in its process; 0 in a client.</summary>
-    public ulong Node { get; init; }
+    /// <summary>The partitions that it should have, and that the balancer may give to another member.</summary>
+    public ImmutableSortedSet<PartitionPlace> Share { get; init; } = [];
 
-    /// <summary>Until then it gets partitions only if no other member can: after a crash loop, or before its node is removed.</summary>
+    /// <summary>The partitions that it should have, and that keep failing. They are in no share, so their moves cause no others.</summary>
+    public ImmutableSortedSet<int> Failing { get; init; } = [];
+
+    /// <summary>The partitions that it has at the moment, including revoked ones.</summary>
+    public ImmutableSortedSet<int> Owned { get; init; } = [];
+
+    /// <summary>Those of its partitions that have failed here, and have made no progress since.</summary>
+    public ImmutableSortedSet<int> FailedHere { get; init; } = [];
+
+    /// <summary>Whether it has lost failing work, and has made no progress since. It then gets only one partition, as a probe.</summary>
+    public bool IsQuarantined { get; init; }
+
+    /// <summary>What has begun its latest quarantine, for operators.</summary>
+    public string? QuarantineCause { get; init; }
+
+    /// <summary>The number of its probe; null if it has none.</summary>
+    public int? Probe { get; init; }
+
+    /// <summary>Until then it gets only what no other member can take: in a quarantine, or before its node is removed. Else zero.</summary>
+    public TimeSpan ExcludedUntil { get; init; }
+
+    /// <summary>Until then it gets partitions only if no other member is ready, because of a crash loop. Else zero.</summary>
     public TimeSpan WaitsUntil { get; init; }
 
-    /// <summary>Whether it waits because its node is being removed.</summary>
-    public bool IsDraining { get; init; }
+    /// <summary>Whether its vote counts for another number of partitions than the group has.</summary>
+    public bool IsProven { get; init; }
 
-    /// <summary>When its first lease would have expired without a renewal.</summary>
+    /// <summary>Derived from the other members, whenever one of them changes.</summary>
+    public MemberStanding Standing { get; init; } = MemberStanding.NoWork;
+
     [JsonIgnore]
-    public TimeSpan VotesFrom => StableAfter - GroupState.MinUptime;
+    public int Load => Share.Count + Failing.Count;
 
     [JsonIgnore]
-    public bool HasWorkingPartition => Assignments.Exists(assignment => assignment is { Health: WorkHealth.Working, IsRevoked: false });
+    public bool CanOwn => Standing < MemberStanding.OtherNumber;
 
-    /// <summary>When a partition that had failed, or a probe, has last succeeded here.</summary>
-    public TimeSpan LastRecovery { get; init; }
+    /// <summary>The end of its next wait; the maximum if it has none.</summary>
+    [JsonIgnore]
+    public TimeSpan NextReview => Durations.Min(
+        Durations.Min(OrNever(ExcludedUntil), OrNever(WaitsUntil)),
+        Standing == MemberStanding.OtherNumber && !IsProven ? ProvenAt : TimeSpan.MaxValue);
 
-    /// <summary>Null unless work has failed here, and then run at another member.</summary>
-    public Quarantine? Quarantine { get; init; }
-
-    public MemberState Drain(TimeSpan until) => this with { WaitsUntil = until, IsDraining = true };
-
-    public (MemberState Member, LeaseTable Leases) IssueToken(LeaseTable leases, ApplyContext context)
+    /// <summary>Ends the waits that are over, and derives the standing.</summary>
+    /// <param name="partitions">The number under which the group assigns partitions; null while it changes that number.</param>
+    public MemberState Review(int? partitions, TimeSpan now)
     {
-        var issued = leases.IssueToken(Lease, context);
-        return (this with { Token = issued.LastToken }, issued);
-    }
-
-    /// <summary>Revokes the selected partitions, and issues a new token, so that the member sees the change.</summary>
-    public (MemberState Member, LeaseTable Leases) Revoke(Func<Assignment, bool> isSelected, LeaseTable leases, ApplyContext context)
-    {
-        var assignments = Assignments.ConvertAll(one => isSelected(one) ? one with { IsRevoked = true } : one);
-        return (this with { Assignments = assignments }).IssueToken(leases, context);
-    }
-
-    /// <param name="create">Gets the new token.</param>
-    public (MemberState Member, LeaseTable Leases) Assign(Func<long, Assignment> create, LeaseTable leases, ApplyContext context)
-    {
-        var (member, issued) = IssueToken(leases, context);
-        return (member with { Assignments = Assignments.Add(create(member.Token)) }, issued);
-    }
-
-    /// <summary>Gives it a new lease, and new tokens for the partitions that it keeps.</summary>
-    /// <param name="running">The partitions on which its work has not ended yet. No other member may start those.</param>
-    /// <remarks>A member that has not seen the answer to its last join may never see one, and would keep its partitions idle.</remarks>
-    public (MemberState Member, LeaseTable Leases) JoinAgain(LeaseId lease, Arr<int> running, LeaseTable leases, ApplyContext context)
-    {
-        var member = this with { Lease = lease, Assignments = [], Token = 0, HasReported = false, HasWork = HasWork && HasReported };
-        var stillRunning = running.ToHashSet();
-        foreach (var old in Assignments)
+        var member = this with
         {
-            var isRevoked = old.IsRevoked || !HasReported;
-            if (isRevoked && !stillRunning.Contains(old.Number)) continue;
-
-            var health = old.Health == WorkHealth.Failing ? WorkHealth.Unproven : old.Health;
-            var kept = old with { IsRevoked = isRevoked, Health = health };
-            (member, leases) = member.Assign(token => kept with { Token = token }, leases, context);
-        }
-
-        return (member, leases);
+            ExcludedUntil = ExcludedUntil > now ? ExcludedUntil : default,
+            WaitsUntil = WaitsUntil > now ? WaitsUntil : default,
+            IsProven = now >= ProvenAt,
+        };
+        return member with { Standing = member.GetStanding(partitions) };
     }
+
+    private static TimeSpan OrNever(TimeSpan time) => time == default ? TimeSpan.MaxValue : time;
+
+    private MemberStanding GetStanding(int? partitions) =>
+        !HasWork ? MemberStanding.NoWork
+        : Partitions != partitions ? MemberStanding.OtherNumber
+        : FailedCheck is not null ? MemberStanding.Unhealthy
+        : ExcludedUntil != default ? IsQuarantined ? MemberStanding.Cooldown : MemberStanding.Draining
+        : !FailedHere.IsEmpty ? MemberStanding.Failing
+        : Probe is not null ? MemberStanding.Probing
+        : IsQuarantined ? MemberStanding.AwaitsProbe
+        : WaitsUntil != default ? MemberStanding.Waiting
+        : MemberStanding.Ready;
 }
 
-/// <summary>An unhealthy member keeps the partitions that work, and gets one more from time to time, as a probe.</summary>
-/// <param name="Since">When it was found to be unhealthy.</param>
-/// <param name="CooldownEnd">The end of its current cooldown; zero after that, when a probe is due.</param>
-/// <param name="Probation">How long the work of a probe must run.</param>
-internal sealed record Quarantine(TimeSpan Since, TimeSpan CooldownEnd, TimeSpan Probation)
+/// <summary>Whether a member gets partitions, from the best to the worst. The numbers are stored.</summary>
+internal enum MemberStanding
 {
-    private static readonly TimeSpan MinCooldown = TimeSpan.FromSeconds(20), MaxCooldown = TimeSpan.FromMinutes(10);
+    Ready = 0,
 
-    [JsonIgnore]
-    public bool IsInCooldown => CooldownEnd > TimeSpan.Zero;
+    /// <summary>It has joined during a crash loop.</summary>
+    Waiting = 1,
 
-    /// <summary>Each probe interrupts a partition, so they get rarer: a cooldown lasts an eighth of the quarantine so far.</summary>
-    public static Quarantine Continue(Quarantine? earlier, TimeSpan probation, TimeSpan now)
-    {
-        var since = earlier?.Since ?? now;
-        return new(since, now + Durations.Min(Durations.Max((now - since) / 8, MinCooldown), MaxCooldown), probation);
-    }
+    /// <summary>It is quarantined, and may get one partition.</summary>
+    AwaitsProbe = 2,
+
+    Probing = 3,
+
+    /// <summary>Work has failed here, and has made no progress since.</summary>
+    Failing = 4,
+
+    /// <summary>It has just lost failing work.</summary>
+    Cooldown = 5,
+
+    /// <summary>Its node is about to be removed.</summary>
+    Draining = 6,
+
+    OtherNumber = 7,
+
+    NoWork = 8,
+
+    /// <summary>Its health check says so.</summary>
+    Unhealthy = 9,
+}
+
+/// <summary>A partition in a share. The last one moves first.</summary>
+/// <param name="Order">Grows with each move, so the newest move first: their caches have had the least time to fill.</param>
+internal readonly record struct PartitionPlace(long Order, int Number) : IComparable<PartitionPlace>
+{
+    public int CompareTo(PartitionPlace other) => (Order, Number).CompareTo((other.Order, other.Number));
+}
+
+/// <summary>The place of a member in a ranking of its group.</summary>
+internal readonly record struct MemberRank(MemberStanding Standing, int Count, Guid Id) : IComparable<MemberRank>
+{
+    public int CompareTo(MemberRank other) =>
+        Standing != other.Standing ? Standing - other.Standing : Count != other.Count ? Count - other.Count : Id.CompareTo(other.Id);
 }

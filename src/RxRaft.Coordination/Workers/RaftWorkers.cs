@@ -1,5 +1,4 @@
 using System.Collections.Generic;
-using System.Collections.Immutable;
 using System.Linq;
 using System.Reactive.Linq;
 using System.Threading;
@@ -11,12 +10,15 @@ namespace RxRaft.Hosting;
 public sealed class RaftWorkers : IDisposable
 {
     private readonly Lock gate = new();
+    private readonly System.Collections.Generic.HashSet<WorkerGroup> groups = [];
     private readonly WorkerServices services;
     private readonly RaftProcess process;
-    private ImmutableList<WorkerGroup> groups = [];
     private bool isStopped;
 
-    internal RaftWorkers(WorkerServices services, RaftProcess process) => (this.services, this.process) = (services, process);
+    internal RaftWorkers(WorkerServices services, RaftProcess process) =>
+        (this.services, this.process, Runner) = (services, process, new(services));
+
+    internal WorkerRunner Runner { get; }
 
     internal WorkerServices Services => services;
 
@@ -27,18 +29,24 @@ public sealed class RaftWorkers : IDisposable
     /// number that most of those with work have, and the others wait. All work under the old number ends before any starts under the new.
     /// </param>
     /// <param name="value">What others see of this member, such as its address. At most 256 bytes in UTF-8.</param>
+    /// <param name="configure">Sets a progress timeout or a health check for all work of this member. Called at once.</param>
     /// <exception cref="ArgumentException">An argument is null or out of range.</exception>
-    public WorkerGroup Join(string group, int partitions = 0, string value = "")
+    /// <exception cref="InvalidOperationException">The options name a health check that does not exist.</exception>
+    public WorkerGroup Join(string group, int partitions = 0, string value = "", Action<WorkOptions>? configure = null)
     {
         Validate(group, partitions, value);
-        var joined = new WorkerGroup(this, services, group, partitions, new(CreateMemberId(), value));
+        var options = WorkOptions.Create(configure);
+        services.HealthChecks.Require(options.HealthCheck);
+        var joined = new WorkerGroup(this, group, partitions, new(process.CreateId(), value), options);
+        bool isTooLate;
         lock (gate)
         {
-            groups = groups.Add(joined);
-            if (isStopped) joined.Runner.Dispose();
+            groups.Add(joined);
+            isTooLate = isStopped;
         }
 
-        joined.Runner.Left.Subscribe(_ => Forget(joined), onError: _ => Forget(joined));
+        joined.Left.Subscribe(_ => Forget(joined), onError: _ => Forget(joined));
+        if (isTooLate) joined.Dispose();
         return joined;
     }
 
@@ -54,18 +62,18 @@ public sealed class RaftWorkers : IDisposable
     /// <inheritdoc cref="ObserveMembers"/>
     public IObservable<IReadOnlyList<OwnedPartition>> ObserveOwners(string group) => Observe(WorkersPart.Shares, group, shares =>
         from share in shares
-        from assignment in share.Assignments
+        from assignment in share.Partitions
         orderby assignment.Number
         select new OwnedPartition(assignment.Number, assignment.Token, share.Member));
 
-    void IDisposable.Dispose() => Stop().ForEach(group => group.Runner.Dispose());
+    void IDisposable.Dispose() => Runner.Stop();
 
-    /// <summary>Says for each member that does not do all its work, why not.</summary>
-    internal string[] FindProblems() => [.. Volatile.Read(ref groups).Select(group => group.Runner.Problem).OfType<string>()];
+    /// <inheritdoc cref="WorkerSchedule.FindProblems"/>
+    internal string[] FindProblems() => [.. Runner.State.FindProblems()];
 
     /// <summary>Returns the longest time for which work on a partition has ignored its cancellation; zero if none does.</summary>
-    internal TimeSpan GetLongestStoppingTime() =>
-        Volatile.Read(ref groups).Select(group => group.Runner.LongestStoppingTime).DefaultIfEmpty().Max();
+    internal TimeSpan GetLongestStoppingTime() => Runner.State.Members.Values.SelectMany(member => member.Supervisors)
+        .Select(one => one.Value.GetStoppingTime(services.Leases.Now)).DefaultIfEmpty().Max();
 
     /// <summary>Leaves all groups, also those that are joined later.</summary>
     internal Task LeaveAllAsync() => Task.WhenAll(Stop().Select(group => group.DisposeAsync().AsTask()));
@@ -77,32 +85,33 @@ public sealed class RaftWorkers : IDisposable
         if (WorkerStateMachine.FindProblem(group, partitions, value).Case is string problem) throw new ArgumentException(problem);
     }
 
+    /// <summary>An observer has no log and no health check that could show a missing permission.</summary>
+    private static void ThrowIfForbidden(Exception failure)
+    {
+        if (failure is RaftRequestException { Cause: RejectionCause.NotAllowed }) throw failure;
+    }
+
     private IObservable<IReadOnlyList<TItem>> Observe<T, TItem>(
         RaftQuery<WorkerTable, string, T> query, string group, Func<T, IEnumerable<TItem>> getItems)
     {
         Validate(group);
-        return services.Observe(query, group, cause => cause is RejectionCause.PartNotActive or RejectionCause.ApplyStopped)
+        return services.Observe(query, group, ThrowIfForbidden)
             .Select(result => getItems(result).ToValueList())
             .DistinctUntilChanged()
             .Guard(failure => services.Logger.ObserverFailed(failure, nameof(RaftWorkers)));
     }
 
-    /// <remarks>Nodes let a remote client act only under its own ids.</remarks>
-    private Guid CreateMemberId() => services.Client is RaftClient<WorkerTable, WorkerCommand, WorkerResult> remote
-        ? remote.Sender.Pool.Ids.Create()
-        : process.CreateId();
-
-    private ImmutableList<WorkerGroup> Stop()
+    private WorkerGroup[] Stop()
     {
         lock (gate)
         {
             isStopped = true;
-            return groups;
+            return [.. groups.OrderBy(group => group.Self.Id)];
         }
     }
 
     private void Forget(WorkerGroup group)
     {
-        lock (gate) groups = groups.Remove(group);
+        lock (gate) groups.Remove(group);
     }
 }

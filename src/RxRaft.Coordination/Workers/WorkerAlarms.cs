@@ -3,10 +3,11 @@ namespace RxRaft.Hosting;
 /// <summary>The kinds of <see cref="Alarm"/> that the part <c>workers</c> raises at the leader.</summary>
 public static class WorkerAlarms
 {
-    /// <summary>The leader has seen for 30 s that partitions of the named group of workers have no owner, keep failing, or hang.</summary>
+    /// <summary>Partitions of the named group of workers have had no owner, have hung, or have failed without progress, for 30 s.</summary>
     /// <remarks>
     /// Start a worker, or remove the cause that the logs of the workers name. If work hangs, restart the named process, or end its lease
-    /// with <c>rxraft revoke</c>. A group whose last member has died is forgotten after an hour.
+    /// with <c>rxraft revoke</c>. Failing work counts as served again when it reports progress, or, if it never does, when a run has
+    /// lasted 3 minutes. A group whose last member has died is forgotten after an hour.
     /// </remarks>
     public static readonly AlarmKind PartitionsUnserved = new(nameof(PartitionsUnserved));
 

@@ -3,8 +3,8 @@ using System.Text.Json.Serialization;
 namespace RxRaft.Hosting;
 
 /// <summary>A command of the <see cref="WorkerStateMachine"/>. Each may be repeated, or arrive after later ones.</summary>
-[JsonDerivedType(typeof(Join), "join"), JsonDerivedType(typeof(Report), "report"), JsonDerivedType(typeof(Leave), "leave")]
-[JsonDerivedType(typeof(Drain), "drain"), JsonDerivedType(typeof(Review), "review"), JsonDerivedType(typeof(ForLeases), "leases")]
+[JsonDerivedType(typeof(Report), "report"), JsonDerivedType(typeof(Drain), "drain"), JsonDerivedType(typeof(Review), "review")]
+[JsonDerivedType(typeof(ForLeases), "leases")]
 [JsonDerivedType(typeof(ReadJob), "read-job"), JsonDerivedType(typeof(PlanJob), "plan-job"), JsonDerivedType(typeof(StartJob), "start-job")]
 [JsonDerivedType(typeof(CompleteJob), "complete-job"), JsonDerivedType(typeof(ForgetJob), "forget-job")]
 [JsonDerivedType(typeof(ReviewJobs), "review-jobs")]
@@ -12,31 +12,12 @@ internal abstract record WorkerCommand
 {
     private WorkerCommand() { }
 
-    /// <summary>Adds a member. One that has lost its lease keeps its partitions, with new tokens.</summary>
-    public sealed record Join(MemberKey Member, string Value, int Partitions, LeaseId Lease, TimeSpan Lifetime, long SeenToken)
-        : WorkerCommand
-    {
-        /// <inheritdoc cref="LeaseKeeper.Process"/>
-        public string Process { get; init; } = "";
-
-        /// <summary>The partitions on which work under its earlier lease has not ended yet.</summary>
-        public Arr<int> Running { get; init; }
-    }
-
-    /// <summary>Says whether a member wants partitions, and releases those whose work has ended.</summary>
-    /// <param name="Sequence">Orders the reports of the member.</param>
-    /// <param name="Released">Tokens and not numbers, so that a late report cannot release a later ownership (KAFKA-12984).</param>
-    public sealed record Report(MemberKey Member, long Sequence, bool HasWork, Arr<long> Released) : WorkerCommand
-    {
-        /// <summary>The partitions whose work has begun to fail or to hang, or works again.</summary>
-        public Arr<HealthChange> Health { get; init; }
-
-        /// <inheritdoc cref="MemberState.Node"/>
-        public ulong Node { get; init; }
-    }
-
-    /// <summary>Removes a member that has ended all work.</summary>
-    public sealed record Leave(MemberKey Member) : WorkerCommand;
+    /// <summary>All that has changed in one process since its last report that was answered.</summary>
+    /// <param name="Lease">With a newer one than before, the process keeps its partitions, and gets new tokens for them.</param>
+    /// <param name="Sequence">Orders the reports of the process.</param>
+    /// <param name="Node">The id of the node in the process; 0 in a client.</param>
+    public sealed record Report(LeaseId Lease, long Sequence, ulong Node, Arr<MemberReport> Members, Arr<PartitionReport> Partitions)
+        : WorkerCommand;
 
     /// <summary>Moves the partitions of the members in a node's process to others, because the node is about to be removed.</summary>
     public sealed record Drain(ulong Node) : WorkerCommand;
@@ -63,11 +44,48 @@ internal abstract record WorkerCommand
     public sealed record ReviewJobs : WorkerCommand;
 }
 
-/// <param name="Problem">Why a member cannot join, or a job cannot be added or removed.</param>
+/// <summary>A member that joins, changes or leaves.</summary>
+/// <param name="HasWork">Whether it wants partitions.</param>
+/// <param name="HasLeft">Whether it has ended all its work, and leaves.</param>
+/// <param name="FailedCheck">The name of its health check while that is unhealthy; otherwise null.</param>
+internal sealed record MemberReport(
+    MemberKey Member, string Value, int Partitions, bool HasWork, bool HasLeft = false, string? FailedCheck = null);
+
+/// <summary>The state of the work on one partition at its owner.</summary>
+/// <param name="Token">So a late report cannot release a later ownership (KAFKA-12984).</param>
+internal sealed record PartitionReport(string Group, int Number, long Token)
+{
+    /// <summary>Whether it is revoked, and its work has ended.</summary>
+    public bool IsReleased { get; init; }
+
+    /// <summary>Whether a run ignores its cancellation.</summary>
+    public bool IsStuck { get; init; }
+
+    /// <summary>Whether the work has made progress since it was granted, and since its latest failure.</summary>
+    public bool HasProgress { get; init; }
+
+    /// <summary>The number of failures since its latest progress, also at earlier owners.</summary>
+    public int Failures { get; init; }
+
+    /// <summary>The type of the latest exception; empty unless the work has failed at this owner.</summary>
+    public string Error { get; init; } = "";
+
+    /// <inheritdoc cref="Supervisor.ReportsProgress"/>
+    public bool ReportsProgress { get; init; }
+}
+
+/// <param name="Problem">Why a whole report is refused, or a job cannot be added or removed.</param>
 /// <param name="Leases">The result of a command for the leases; null for other commands.</param>
-internal sealed record WorkerResult(Option<string> Problem, LeaseResult? Leases = null, JobView? Job = null)
+/// <param name="Refusals">The members of a report that cannot join.</param>
+internal sealed record WorkerResult(
+    Option<string> Problem, LeaseResult? Leases = null, JobView? Job = null, Arr<MemberRefusal> Refusals = default)
 {
     public static readonly WorkerResult Done = new(Option<string>.None);
 }
 
-internal readonly record struct MemberKey(string Group, Guid Id);
+internal sealed record MemberRefusal(Guid Member, string Problem);
+
+internal readonly record struct MemberKey(string Group, Guid Id) : IComparable<MemberKey>
+{
+    public int CompareTo(MemberKey other) => Group == other.Group ? Id.CompareTo(other.Id) : string.CompareOrdinal(Group, other.Group);
+}

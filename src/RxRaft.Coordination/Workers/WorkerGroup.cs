@@ -15,11 +15,12 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
 {
     private readonly RaftWorkers workers;
     private readonly WorkerServices services;
+    private readonly WorkOptions options;
 
-    internal WorkerGroup(RaftWorkers workers, WorkerServices services, string name, int partitions, GroupMember self)
+    internal WorkerGroup(RaftWorkers workers, string name, int partitions, GroupMember self, WorkOptions options)
     {
-        (this.workers, this.services, Name, Partitions, Self) = (workers, services, name, partitions, self);
-        Runner = new(services, name, partitions, self);
+        (this.workers, services, this.options, Name, Partitions, Self) = (workers, workers.Services, options, name, partitions, self);
+        Left = workers.Runner.Join(name, partitions, self, options.HealthCheck);
     }
 
     /// <summary>The name of the group.</summary>
@@ -32,27 +33,44 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
     public GroupMember Self { get; }
 
     /// <summary>The values of <see cref="RaftWorkers.ObserveMembers"/>, until this member has left.</summary>
-    public IObservable<IReadOnlyList<GroupMember>> Members => Guard(workers.ObserveMembers(Name).TakeUntil(Runner.Left));
+    public IObservable<IReadOnlyList<GroupMember>> Members => Guard(workers.ObserveMembers(Name).TakeUntil(Left));
 
     /// <summary>The values of <see cref="RaftWorkers.ObserveOwners"/>, until this member has left.</summary>
-    public IObservable<IReadOnlyList<OwnedPartition>> Owners => Guard(workers.ObserveOwners(Name).TakeUntil(Runner.Left));
+    public IObservable<IReadOnlyList<OwnedPartition>> Owners => Guard(workers.ObserveOwners(Name).TakeUntil(Left));
 
-    internal WorkerRunner Runner { get; }
+    /// <summary>Emits when the member has left. Fails if its node has halted.</summary>
+    internal IObservable<Unit> Left { get; }
 
     /// <summary>Runs work on each partition while this member owns it. A partition moves only when its work has returned.</summary>
     /// <param name="work">
     /// Starts on a thread of RxRaft, for all partitions concurrently. Its token is cancelled when the partition has to move, and when the
     /// lease is lost. In that case the cluster cannot wait: the work has 5 % of the lifetime to return, and after that or after a pause of
     /// the process, only the fencing token protects. Work that returns by itself keeps its partition, and is not started again for it.
+    /// A progress timeout or an unhealthy health check cancels the token too.
     /// </param>
     /// <param name="cancellationToken">Cancels all runs, and prevents further ones.</param>
     /// <returns>
     /// Completes when the token is cancelled or the member leaves, and all runs have returned. Fails if the node of this process halts.
-    /// A run that throws is logged, and starts again after 1 s, 2 s, 4 s, 8 s and then every 10 s. If it has kept failing for 10 s, its
-    /// partition moves to another member, if there is one. The other partitions continue.
+    /// A run that throws is logged, and starts again after 1 s, 2 s, 4 s, 8 s and then every 10 s. From its third failure in a row, its
+    /// partition moves to another member, if there is one at which no work fails. The other partitions continue.
     /// </returns>
-    /// <exception cref="InvalidOperationException">The group has no partitions.</exception>
+    /// <exception cref="InvalidOperationException">The group has no partitions; or it has a timeout, so use a context.</exception>
     public Task RunWhileOwnerAsync(Func<OwnedPartition, CancellationToken, Task> work, CancellationToken cancellationToken = default)
+    {
+        RequireWork(work);
+        if (options.ProgressTimeout is not null)
+            throw new InvalidOperationException(
+                $"The group '{Name}' has a progress timeout, but this work cannot report progress: let it take a {nameof(WorkContext)}");
+
+        return RunWhileOwnerAsync((partition, _, stop) => work(partition, stop), cancellationToken);
+    }
+
+    /// <summary>Runs work that reports its progress on each partition, by the rules of the other overload.</summary>
+    /// <param name="work">Gets the partition, the context for <see cref="WorkContext.ReportProgress"/>, and a cancellation token.</param>
+    /// <param name="cancellationToken">Cancels all runs, and prevents further ones.</param>
+    /// <exception cref="InvalidOperationException">The group has no partitions.</exception>
+    public Task RunWhileOwnerAsync(
+        Func<OwnedPartition, WorkContext, CancellationToken, Task> work, CancellationToken cancellationToken = default)
     {
         RequireWork(work);
         return cancellationToken.IsCancellationRequested ? Task.CompletedTask : RunAsync();
@@ -60,9 +78,11 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
         async Task RunAsync()
         {
             var ended = new TaskCompletionSource();
-            var added = Runner.Add(new(
-                (partition, _, stop) => services.RunAsync(GetId(partition), () => work(partition, stop)),
-                failure => ended.SetFromTask(failure is null ? Task.CompletedTask : Task.FromException(failure))));
+            var added = Add(new(
+                (partition, _, context, stop) =>
+                    services.RunAsync(GetId(partition), options, context, () => work(partition, context, stop)),
+                failure => ended.SetFromTask(failure is null ? Task.CompletedTask : Task.FromException(failure)),
+                ReportsProgress: options.ProgressTimeout is not null));
             using var cancellation = cancellationToken.Register(added.Dispose);
             await ended.Task.ContinueInline();
         }
@@ -74,13 +94,13 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
     /// <returns>
     /// A cold observable: each subscription runs the work by itself. Values arrive one at a time, on the thread on which the work emits
     /// them. It completes when the member leaves. An error of the work does not reach the observer: it counts like an exception in
-    /// <see cref="RunWhileOwnerAsync"/>, so the work is subscribed again after a backoff.
+    /// <c>RunWhileOwnerAsync</c>, so the work is subscribed again after a backoff. Each value counts as progress.
     /// </returns>
     /// <exception cref="InvalidOperationException">The group has no partitions.</exception>
     /// <remarks>
     /// Each value is checked against the lease and the clock. A partition moves when the subscription to its work is disposed, and the
     /// observer has returned. Rx waits neither for an operator that is running nor for a task that it has cancelled. So put effects into
-    /// the observer, without <c>ObserveOn</c>, or use <see cref="RunWhileOwnerAsync"/>.
+    /// the observer, without <c>ObserveOn</c>, or use <c>RunWhileOwnerAsync</c>.
     /// </remarks>
     public IObservable<T> WhileOwner<T>(Func<OwnedPartition, IObservable<T>> work)
     {
@@ -88,15 +108,15 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
         return Guard(Observable.Create<T>(observer =>
         {
             var forwarder = new WorkForwarder<T>(nameof(WhileOwner), observer, services.Threads);
-            var added = Runner.Add(new(RunAsync, forwarder.End));
+            var added = Add(new(RunAsync, forwarder.End, ReportsProgress: options.ProgressTimeout is not null));
             return () =>
             {
                 forwarder.Close();
                 added.Dispose();
             };
 
-            Task RunAsync(OwnedPartition partition, Func<bool> isHeld, CancellationToken stop) =>
-                services.RunAsync(GetId(partition), () => forwarder.Run(() => work(partition), isHeld, stop));
+            Task RunAsync(OwnedPartition partition, Func<bool> isHeld, WorkContext context, CancellationToken stop) =>
+                services.RunAsync(GetId(partition), options, context, () => forwarder.Run(() => work(partition), context, isHeld, stop));
         }));
     }
 
@@ -105,13 +125,16 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
     public ValueTask DisposeAsync()
     {
         var left = new TaskCompletionSource();
-        Runner.Left.Subscribe(_ => left.SetResult(), onError: _ => left.SetResult());
-        Runner.Leave();
+        Left.Subscribe(_ => left.SetResult(), onError: _ => left.SetResult());
+        Dispose();
         return new(left.Task);
     }
 
     /// <summary>Begins to leave the group, as <see cref="DisposeAsync"/> does, but does not wait.</summary>
-    public void Dispose() => Runner.Leave();
+    public void Dispose() => workers.Runner.Leave(Self.Id);
+
+    /// <returns>Cancels the work.</returns>
+    internal IDisposable Add(PartitionWork work) => workers.Runner.Add(Self.Id, work);
 
     private WorkId GetId(OwnedPartition partition) => new($"group:{Name}", TextFormat.Invariant($"partition {partition.Number}"));
 

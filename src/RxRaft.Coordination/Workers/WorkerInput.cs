@@ -1,84 +1,88 @@
+using System.Collections.Immutable;
+
 namespace RxRaft.Hosting;
 
-/// <summary>What happens to a <see cref="WorkerSchedule"/>. An epoch is one attempt to join, with its own lease.</summary>
+/// <summary>What happens to a <see cref="WorkerSchedule"/>. An epoch is one attempt to hold a lease.</summary>
 internal abstract record WorkerInput
 {
     private WorkerInput() { }
 
     public sealed record Tick : WorkerInput;
 
-    /// <param name="IsRefused">True if the cluster has refused the member; false if the request has failed.</param>
-    public sealed record JoinFailed(int Epoch, bool IsRefused) : WorkerInput;
+    public sealed record Joined(Guid Member, string Group, string Value, int Partitions, string? HealthCheck = null) : WorkerInput;
 
-    public sealed record LeaseHeld(int Epoch) : WorkerInput;
+    public sealed record HealthChanged(Guid Member, bool IsHealthy) : WorkerInput;
 
-    public sealed record LeaseLost(int Epoch) : WorkerInput;
-
-    public sealed record Assigned(int Epoch, Seq<Assignment> Assignments) : WorkerInput;
-
-    public sealed record ReportEnded(long Sequence, bool IsApplied) : WorkerInput;
+    public sealed record LeaveRequested(Guid Member) : WorkerInput;
 
     /// <summary>A subscription to <c>WhileOwner</c>, or a call of <c>RunWhileOwnerAsync</c>.</summary>
-    public sealed record WorkAdded(int Work) : WorkerInput;
+    /// <param name="ReportsProgress">See <see cref="Supervisor.ReportsProgress"/>.</param>
+    public sealed record WorkAdded(Guid Member, int Work, bool ReportsProgress = false) : WorkerInput;
 
-    public sealed record WorkRemoved(int Work) : WorkerInput;
+    public sealed record WorkRemoved(Guid Member, int Work) : WorkerInput;
 
-    public sealed record RunEnded(RunKey Run, SupervisorInput Outcome) : WorkerInput;
+    public sealed record RunChanged(RunKey Run, SupervisorInput Input) : WorkerInput;
 
-    public sealed record LeaveRequested : WorkerInput;
+    public sealed record LeaseHeld(int Epoch, LeaseId Lease) : WorkerInput;
+
+    public sealed record LeaseLost(int Epoch, string Reason) : WorkerInput;
+
+    public sealed record Assigned(int Epoch, ImmutableArray<MemberView> Members) : WorkerInput;
+
+    /// <summary>The observation has failed, and is repeated.</summary>
+    public sealed record ObservationFailed(int Epoch, Obstacle Obstacle) : WorkerInput;
+
+    /// <summary>The lease could not be opened.</summary>
+    public sealed record LeaseFailed(int Epoch, Obstacle Obstacle) : WorkerInput;
+
+    public sealed record ReportApplied(long Sequence, Arr<MemberRefusal> Refusals) : WorkerInput;
+
+    public sealed record ReportFailed(long Sequence, Obstacle Obstacle) : WorkerInput;
+
+    /// <summary>The node or the client of this process has ended, or its host was disposed. All members leave, without a report.</summary>
+    public sealed record Ended : WorkerInput;
 }
+
+/// <summary>Why a process cannot join.</summary>
+/// <param name="IsRefusal">True if the cluster has refused it; false if the request has failed.</param>
+internal sealed record Obstacle(string Problem, bool IsRefusal);
 
 /// <summary>What a <see cref="WorkerSchedule"/> has decided.</summary>
 internal abstract record WorkerEffect
 {
     private WorkerEffect() { }
 
-    /// <param name="Running">The partitions on which a run of an earlier epoch has not returned yet.</param>
-    public sealed record Join(int Epoch, Seq<int> Running) : WorkerEffect;
+    /// <summary>Holds a lease until it is lost, or the epoch ends.</summary>
+    public sealed record HoldLease(int Epoch) : WorkerEffect;
 
-    public sealed record Observe(int Epoch) : WorkerEffect;
+    /// <summary>Observes the assignments under that lease, until the epoch ends.</summary>
+    public sealed record Observe(int Epoch, LeaseId Lease) : WorkerEffect;
 
-    /// <param name="Released">The tokens of the revoked partitions whose work has ended.</param>
-    /// <param name="Health">Only where it differs from what the cluster knows.</param>
-    public sealed record Report(long Sequence, bool HasWork, Seq<long> Released, Seq<HealthChange> Health) : WorkerEffect;
+    /// <summary>Runs a health check, until the member has left.</summary>
+    public sealed record WatchHealth(Guid Member, string Check) : WorkerEffect;
 
-    public sealed record Start(RunKey Run, long Token) : WorkerEffect;
+    public sealed record Report(LeaseId Lease, long Sequence, Arr<MemberReport> Members, Arr<PartitionReport> Partitions) : WorkerEffect;
 
-    public sealed record Cancel(RunKey Run) : WorkerEffect;
+    /// <param name="Supervisor">The state that starts the run.</param>
+    public sealed record Start(RunKey Run, Supervisor Supervisor) : WorkerEffect;
 
-    /// <summary>Warns that a run ignores its cancellation.</summary>
-    public sealed record WarnOfStuckRun(RunKey Run) : WorkerEffect;
+    /// <param name="Reason">For the log.</param>
+    public sealed record Cancel(RunKey Run, string Reason) : WorkerEffect;
 
     /// <summary>Reports that all runs of a work have ended, and that no other will start.</summary>
     public sealed record EndWork(int Work) : WorkerEffect;
 
-    public sealed record Leave : WorkerEffect;
+    /// <summary>Reports after a delay that a member has left. Of two such effects, the earlier one counts.</summary>
+    public sealed record EndMember(Guid Member, TimeSpan Delay) : WorkerEffect;
+
+    /// <param name="Group">Empty for a notice about the whole process.</param>
+    public sealed record Log(WorkerNotice Notice, string Group, string Detail) : WorkerEffect;
 }
+
+internal enum WorkerNotice { Joined, JoinDelayed, JoinRefused, LeaseLost, ShareWithheld, RunStuck }
 
 /// <summary>Identifies the supervisor of one work on one partition.</summary>
-internal readonly record struct RunKey(int Work, int Partition) : IComparable<RunKey>
+internal readonly record struct RunKey(Guid Member, int Work, int Partition) : IComparable<RunKey>
 {
-    public int CompareTo(RunKey other) => (Work, Partition).CompareTo((other.Work, other.Partition));
+    public int CompareTo(RunKey other) => (Member, Work, Partition).CompareTo((other.Member, other.Work, other.Partition));
 }
-
-/// <summary>One ownership of a partition, as the cluster knows it.</summary>
-/// <param name="Token">Its fencing token. A member that joins again gets new ones.</param>
-/// <param name="FirstToken">The token with which the member has become the owner.</param>
-/// <param name="Since">The wall-clock time at which the member has become the owner.</param>
-internal sealed record Assignment(int Number, long Token, long FirstToken, DateTimeOffset Since)
-{
-    /// <summary>Whether the owner must end its work and release it. This is never taken back.</summary>
-    public bool IsRevoked { get; init; }
-
-    /// <summary>Whether it tests an unhealthy member. The first failure then takes it away again.</summary>
-    public bool IsProbe { get; init; }
-
-    public WorkHealth Health { get; init; }
-
-    /// <inheritdoc cref="Supervisor.Probation"/>
-    public TimeSpan Probation { get; init; }
-}
-
-/// <summary>What a member reports about the work on the partition with a token.</summary>
-/// <param name="Probation">For the next owner: see <see cref="Supervisor.Probation"/>.</param>
-internal readonly record struct HealthChange(long Token, WorkHealth Health, TimeSpan Probation);

@@ -7,8 +7,8 @@ namespace RxRaft.Hosting;
 [JsonSerializable(typeof(WorkerTable))]
 [JsonSerializable(typeof(WorkerCommand))]
 [JsonSerializable(typeof(WorkerResult))]
-[JsonSerializable(typeof(MemberKey))]
-[JsonSerializable(typeof(MemberView))]
+[JsonSerializable(typeof(LeaseId))]
+[JsonSerializable(typeof(ProcessView))]
 [JsonSerializable(typeof(GroupMember[]))]
 [JsonSerializable(typeof(Share[]))]
 internal sealed partial class WorkerJson : JsonSerializerContext;

@@ -8,7 +8,7 @@ namespace RxRaft.Hosting;
 /// <summary>Reports the partitions that no worker serves.</summary>
 internal static class WorkerMonitor
 {
-    /// <summary>The first and the last sample are 30 s apart. That is enough for a failing partition to move and run again.</summary>
+    /// <summary>The first and the last sample are 30 s apart. That is enough for a lease to expire, and a process to restart.</summary>
     private const int AlarmSamples = 16;
 
     private const int MaxNamedGroups = 3, MaxNamedPartitions = 5;
@@ -26,43 +26,66 @@ internal static class WorkerMonitor
             counts.GetValueOrDefault(state), RaftMetrics.Tag("rxraft.workers.group", entry.Key),
             RaftMetrics.Tag("rxraft.workers.state", WorkersPart.GetName(state)));
 
-    private static bool IsUnserved(PartitionState state) => state is not (PartitionState.Working or PartitionState.Stopping);
+    /// <summary>These states end by themselves in a healthy system, so they must last before they raise the alarm.</summary>
+    private static bool IsIdle(PartitionState state) => state is PartitionState.Unowned or PartitionState.Stuck;
 
     private static string? Describe(Survey survey)
     {
-        var groups = survey.Streaks.Where(group => group.Samples >= AlarmSamples).Select(group => group.Name).ToList();
+        var groups = survey.Groups.Where(group => group.HasFailingWork || group.IdleSamples >= AlarmSamples).ToList();
         var more = groups.Count > MaxNamedGroups ? $". 'rxraft parts' shows {groups.Count - MaxNamedGroups} more such groups" : "";
-        return groups is [] ? null : string.Join(". ", groups.Take(MaxNamedGroups).Select(name => Describe(survey.Table!, name))) + more;
+        return groups is [] ? null : string.Join(". ", groups.Take(MaxNamedGroups).Select(group => Describe(survey.Table!, group))) + more;
     }
 
-    private static string Describe(WorkerTable table, string name)
+    private static string Describe(WorkerTable table, GroupSurvey survey)
     {
-        var problems = table.Groups[name].GetPartitions().Where(one => IsUnserved(one.State)).GroupBy(one => one.State).Select(same =>
-        {
-            var numbers = string.Join(", ", same.Take(MaxNamedPartitions).Select(one => one.Number));
-            var partitions = same.Count() > MaxNamedPartitions ? $"{numbers} and {same.Count() - MaxNamedPartitions} more" : numbers;
-            return same.Key switch
-            {
-                PartitionState.Unowned => $"{partitions} (no owner: start a worker)",
-                PartitionState.Failing => $"{partitions} (the work keeps failing: see the logs of the workers)",
-                _ => $"{partitions} (the work ignores its cancellation: restart {table.Leases.Entries[same.First().Owner!.Value].Process})",
-            };
-        });
-        return $"In the group '{name}', these partitions are not served: {string.Join("; ", problems)}";
+        var group = table.Groups[survey.Name];
+        var problems = group.GetPartitions()
+            .Select(one => IsIdle(one.State) && survey.IdleSamples >= AlarmSamples ? one
+                : (one.Number, State: group.GetRecord(one.Number).Failure is { NeedsAlarm: true } ? PartitionState.Failing : default))
+            .Where(one => one.State != PartitionState.Working)
+            .GroupBy(one => one.State, one => one.Number)
+            .Select(same => $"{ListNumbers(same)} ({DescribeCause(table, group, same.Key, group.GetRecord(same.First()))})");
+        return $"In the group '{survey.Name}', these partitions are not served: {string.Join("; ", problems)}";
     }
 
-    /// <param name="Streaks">The groups with partitions that are not served, and in how many samples in a row that was so.</param>
-    private sealed record Survey(WorkerTable? Table, (string Name, int Samples)[] Streaks)
+    private static string ListNumbers(IEnumerable<int> numbers) => string.Join(", ", numbers.Take(MaxNamedPartitions))
+        + (numbers.Count() > MaxNamedPartitions ? $" and {numbers.Count() - MaxNamedPartitions} more" : "");
+
+    private static string DescribeCause(WorkerTable table, GroupState group, PartitionState state, PartitionRecord first)
+    {
+        if (state == PartitionState.Unowned)
+            return group.Members.Values.Select(member => member.FailedCheck).FirstOrDefault(name => name is not null) is { } check
+                ? $"no owner, and the health check '{check}' is unhealthy: see the workers' logs"
+                : group.IsChanging ? "no owner until all work under the old number of partitions has ended" : "no owner: start a worker";
+        if (state == PartitionState.Failing)
+            return TextFormat.Invariant(
+                $"the work keeps failing since {first.Failure!.SinceDate:u}, last with {first.Failure.Error}: see the workers' logs");
+
+        var process = table.Leases.Entries[table.GetLease(group.Members[first.Owner!.Value])].Process;
+        return $"the work ignores its cancellation: restart {process}";
+    }
+
+    /// <param name="IdleSamples">In how many samples in a row the group has had partitions without a run that works.</param>
+    private sealed record GroupSurvey(string Name, bool HasFailingWork, int IdleSamples);
+
+    /// <param name="Groups">Only those with a problem.</param>
+    private sealed record Survey(WorkerTable? Table, GroupSurvey[] Groups)
     {
         public static readonly Survey Empty = new(null, []);
 
         public Survey Next(WorkerTable table)
         {
-            var before = Streaks.ToDictionary();
-            var names = table.Groups == Table?.Groups
-                ? Streaks.Select(streak => streak.Name)
-                : table.Groups.Where(group => group.Value.GetPartitions().Any(one => IsUnserved(one.State))).Select(group => group.Key);
-            return new(table, [.. names.Select(name => (name, before.GetValueOrDefault(name) + 1))]);
+            var before = Groups.ToDictionary(group => group.Name, group => group.IdleSamples);
+            var names = table.Groups == Table?.Groups ? Groups.Select(group => group.Name) : table.Groups.Keys;
+            var groups =
+                from name in names
+                let own = table.Groups[name]
+                where own.NeedsOwners
+                let isIdle = own.OwnedCount < own.Partitions || !own.Stuck.IsEmpty
+                let isFailing = own.Records.Values.Any(record => record.Failure is { NeedsAlarm: true })
+                where isIdle || isFailing
+                select new GroupSurvey(name, isFailing, isIdle ? before.GetValueOrDefault(name) + 1 : 0);
+            return new(table, [.. groups]);
         }
     }
 }

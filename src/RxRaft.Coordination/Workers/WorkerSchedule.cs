@@ -1,222 +1,320 @@
+using System.Collections.Generic;
+using System.Collections.Immutable;
+using System.Linq;
 using Next = RxRaft.Decision<RxRaft.Hosting.WorkerSchedule, RxRaft.Hosting.WorkerEffect>;
-using Supervisors = LanguageExt.Map<RxRaft.Protocol.Ascending<int>, int, RxRaft.Supervisor>;
 
 namespace RxRaft.Hosting;
 
-/// <summary>Decides for one member of a group when it joins, reports and leaves. A <see cref="Supervisor"/> decides each run.</summary>
-/// <remarks>Each step records its input, and then compares what runs with what should run. So the order of inputs matters little.</remarks>
+/// <summary>Decides for all members in one process when it holds a lease, and what it reports. A supervisor decides each run.</summary>
+/// <remarks>
+/// The process opens a lease, observes its assignments, and only then announces its members: one that cannot see partitions must not get
+/// any. One report is under way at a time, and carries all that has changed meanwhile.
+/// </remarks>
 internal sealed record WorkerSchedule : IReducer<WorkerSchedule, WorkerInput, WorkerEffect>
 {
-    public static readonly TimeSpan RetryBackoff = TimeSpan.FromMilliseconds(500);
-
     /// <summary>A refusal rarely ends soon, and each one is an entry in the log.</summary>
     private static readonly TimeSpan RefusalBackoff = TimeSpan.FromSeconds(3);
 
-    private enum MemberPhase { Outside, Joining, Holding, Left }
+    /// <summary>Enough for a fail-over. Without a cluster, a longer wait would only delay the end of the process.</summary>
+    private static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(3);
 
-    public MonotonicTime Deadline => MonotonicTime.Min(RetryAt, Deadlines.Min.Match(first => first.Time, MonotonicTime.Never));
+    private enum LeasePhase { Outside, Opening, Observing, Holding, Ended }
 
-    private MemberPhase Phase { get; init; }
+    /// <summary>A member that has left stays until the cluster knows that.</summary>
+    public ImmutableSortedDictionary<Guid, LocalMember> Members { get; private init; } = ImmutableSortedDictionary<Guid, LocalMember>.Empty;
 
-    private int Epoch { get; init; }
+    /// <summary>Changes when a lease is no longer held or awaited.</summary>
+    public int Epoch { get; private init; } = 1;
 
-    private bool IsLeaving { get; init; }
+    public MonotonicTime Deadline =>
+        MonotonicTime.Min(MonotonicTime.Min(RetryAt, RejoinAt), Deadlines.IsEmpty ? MonotonicTime.Never : Deadlines.Min.Time);
 
-    /// <summary>The end of the backoff after a join or a report that has failed.</summary>
+    private LeasePhase Phase { get; init; }
+
+    private LeaseId Lease { get; init; }
+
+    /// <summary>The number of members that have not left.</summary>
+    private int ActiveCount { get; init; }
+
+    /// <summary>Why the process holds no lease, or cannot report; null if nothing is known against it.</summary>
+    private Obstacle? Obstacle { get; init; }
+
+    /// <summary>The kind of the latest obstacle that was logged, until a report is applied. Retries must not fill the log.</summary>
+    private WorkerNotice? LastNotice { get; init; }
+
+    /// <summary>The end of the backoff after a lease or a report that has failed.</summary>
     private MonotonicTime RetryAt { get; init; } = MonotonicTime.Never;
 
-    /// <summary>By their numbers. Empty unless the lease is held.</summary>
-    private Map<Ascending<int>, int, Assignment> Assignments { get; init; }
-
-    private Map<Ascending<int>, int, Work> Works { get; init; }
+    /// <summary>When the members that were refused try again.</summary>
+    private MonotonicTime RejoinAt { get; init; } = MonotonicTime.Never;
 
     /// <summary>The deadlines of the supervisors. There may be thousands, so a step must not read them all.</summary>
-    private Set<Ascending<(MonotonicTime Time, RunKey Run)>, (MonotonicTime Time, RunKey Run)> Deadlines { get; init; }
+    private ImmutableSortedSet<(MonotonicTime Time, RunKey Run)> Deadlines { get; init; } = [];
+
+    /// <summary>The members that the latest view has named.</summary>
+    private ImmutableSortedSet<Guid> Viewed { get; init; } = [];
+
+    private UnsentChanges Unsent { get; init; } = UnsentChanges.Empty;
+
+    /// <summary>What the report with <see cref="Sequence"/> names, while that is under way.</summary>
+    private UnsentChanges? Sent { get; init; }
 
     private long Sequence { get; init; }
 
-    /// <summary>The latest report of this epoch, unless it has failed.</summary>
-    private Option<WorkerEffect.Report> LastReport { get; init; }
+    public Next Step(WorkerInput input, MonotonicTime now) => Record(input, now).Then(one => one.HoldLease()).Then(one => one.Report());
 
-    private bool IsReporting { get; init; }
-
-    /// <summary>Whether something has changed that may need a report.</summary>
-    private bool NeedsReport { get; init; }
-
-    public Next Step(WorkerInput input, MonotonicTime now) => Record(input, now)
-        .Then(schedule => schedule.EndWorks())
-        .Then(schedule => schedule.JoinOrLeave())
-        .Then(schedule => schedule.Report());
-
-    /// <summary>Returns each supervisor with the number of its partition.</summary>
-    public Seq<(int Partition, Supervisor Supervisor)> GetSupervisors()
-    {
-        var all = Seq<(int, Supervisor)>();
-        foreach (var (_, work) in Works)
-            foreach (var entry in work.Supervisors)
-                all = all.Add(entry);
-        return all;
-    }
+    /// <summary>Says for each member that does not do all its work, why not.</summary>
+    public IEnumerable<string> FindProblems() =>
+        from member in Members.Values
+        where !member.HasLeft
+        let obstacle = Obstacle?.Problem ?? "the cluster has not answered yet"
+        let problem = member.FindProblem() ?? (member.HasJoined ? null : $"this process has not joined: {obstacle}")
+        where problem is not null
+        select $"In the group '{member.Key.Group}', {problem}";
 
     private Next Record(WorkerInput input, MonotonicTime now) => (Phase, input) switch
     {
-        (MemberPhase.Joining, WorkerInput.JoinFailed(var epoch, var isRefused)) when epoch == Epoch =>
-            this with { Phase = MemberPhase.Outside, RetryAt = now + (isRefused ? RefusalBackoff : RetryBackoff) },
-        (MemberPhase.Joining, WorkerInput.LeaseHeld(var epoch)) when epoch == Epoch => new Next(
-            this with { Phase = MemberPhase.Holding, LastReport = None, IsReporting = false, NeedsReport = true },
-            new WorkerEffect.Observe(epoch)),
-        (MemberPhase.Joining or MemberPhase.Holding, WorkerInput.LeaseLost(var epoch)) when epoch == Epoch =>
-            (this with { Phase = MemberPhase.Outside, Assignments = default, RetryAt = MonotonicTime.Never }).AdjustRuns(now),
-        (MemberPhase.Holding, WorkerInput.Assigned(var epoch, var assignments)) when epoch == Epoch => Assign(assignments).AdjustRuns(now),
-        (MemberPhase.Holding, WorkerInput.ReportEnded(var sequence, var isApplied)) when sequence == Sequence && IsReporting => isApplied
-            ? this with { IsReporting = false }
-            : this with { IsReporting = false, LastReport = None, NeedsReport = true, RetryAt = now + RetryBackoff },
+        (_, WorkerInput.Joined joined) => Join(joined, now),
+        (_, WorkerInput.HealthChanged(var id, var isHealthy)) when Members.GetValueOrDefault(id) is { IsLeaving: false } member =>
+            Set(member with { IsHealthy = isHealthy }).MarkUnsent(id),
+        (_, WorkerInput.LeaveRequested(var id)) => Leave(id, now),
+        (_, WorkerInput.WorkAdded added) => AddWork(added, now),
+        (_, WorkerInput.WorkRemoved(var id, var work)) => EndWork(id, work, now),
+        (_, WorkerInput.RunChanged(var run, var change)) => Supervise(run, change, now),
 
-        (_, WorkerInput.WorkAdded(var work)) => (this with { Works = Works.Add(work, new(IsEnding: IsLeaving)) }).AdjustRuns(now),
-        (_, WorkerInput.WorkRemoved(var work)) when Works.ContainsKey(work) => BeginEnd(work).AdjustRuns(now),
-        (_, WorkerInput.LeaveRequested) =>
-            Works.Keys.ToSeq().Fold(this with { IsLeaving = true }, (schedule, work) => schedule.BeginEnd(work)).AdjustRuns(now),
-        (_, WorkerInput.RunEnded(var run, var outcome)) => Supervise(run, outcome, now),
-        (_, WorkerInput.Tick) => (RetryAt <= now ? this with { RetryAt = MonotonicTime.Never } : this).TickSupervisors(now),
+        (LeasePhase.Opening, WorkerInput.LeaseHeld(var epoch, var lease)) when epoch == Epoch =>
+            new Next(this with { Phase = LeasePhase.Observing, Lease = lease }, new WorkerEffect.Observe(epoch, lease)),
+        (_, WorkerInput.LeaseFailed(var epoch, var obstacle)) when epoch == Epoch => DropLease(now).Then(one => one.BackOff(obstacle, now)),
+        (_, WorkerInput.LeaseLost(var epoch, var reason)) when epoch == Epoch =>
+            (this with { Obstacle = new($"its lease is lost: {reason}", IsRefusal: true) }).DropLease(now)
+                .With(new WorkerEffect.Log(WorkerNotice.LeaseLost, Group: "", reason)),
+        (_, WorkerInput.ObservationFailed(var epoch, var obstacle)) when epoch == Epoch => Note(obstacle),
+        (LeasePhase.Observing, WorkerInput.Assigned(var epoch, _)) when epoch == Epoch =>
+            this with { Phase = LeasePhase.Holding, Unsent = Unsent with { Members = [.. Members.Keys] } },
+        (LeasePhase.Holding, WorkerInput.Assigned(var epoch, var views)) when epoch == Epoch => Assign(views, now),
+
+        (_, WorkerInput.ReportApplied(var sequence, var refusals)) when sequence == Sequence && Sent is { } sent =>
+            Confirm(sent, refusals, now),
+        (_, WorkerInput.ReportFailed(var sequence, var obstacle)) when sequence == Sequence && Sent is { } sent =>
+            (this with { Sent = null, Unsent = Unsent.Union(sent) }).BackOff(obstacle, now),
+        (not LeasePhase.Ended, WorkerInput.Ended) => DropLease(now).Then(one => one.End(now)),
+        (_, WorkerInput.Tick) => EndBackoffs(now).TickSupervisors(now),
         _ => this,
     };
 
-    private WorkerSchedule Assign(Seq<Assignment> assignments) => this with
-    {
-        Assignments = assignments.Fold(default(Map<Ascending<int>, int, Assignment>), (all, one) => all.Add(one.Number, one)),
-    };
+    private WorkerSchedule Set(LocalMember member) => this with { Members = Members.SetItem(member.Key.Id, member) };
 
-    private WorkerSchedule BeginEnd(int work) => this with { Works = Works.SetItem(work, Works[work] with { IsEnding = true }) };
+    private WorkerSchedule MarkUnsent(Guid member) => this with { Unsent = Unsent.Add(member) };
 
-    private Next AdjustRuns(MonotonicTime now)
+    private Next ForEach<T>(IEnumerable<T> items, Func<WorkerSchedule, T, Next> rule)
     {
-        var changes = Seq<(RunKey Run, SupervisorInput Input)>();
-        foreach (var (number, work) in Works)
+        var (state, effects) = (this, Seq<WorkerEffect>());
+        foreach (var item in items)
         {
-            foreach (var (partition, supervisor) in work.Supervisors)
-                if (supervisor.Token.IsSome && (work.IsEnding || Assignments.Find(partition).Case is not Assignment { IsRevoked: false }))
-                    changes = changes.Add((new(number, partition), new SupervisorInput.Withdrawn()));
-
-            foreach (var (partition, assignment) in Assignments)
-                if (!work.IsEnding && !assignment.IsRevoked && !work.Find(partition).Token.Is(assignment.Token))
-                    changes = changes.Add((new(number, partition), new SupervisorInput.Granted(assignment.Token, assignment.Probation)));
+            (state, var added) = rule(state, item);
+            foreach (var effect in added) effects = effects.Add(effect);
         }
 
-        return new Next(this with { NeedsReport = true }).ThenEach(changes, (schedule, one) => schedule.Supervise(one.Run, one.Input, now));
+        return new(state, effects);
     }
 
-    private Next TickSupervisors(MonotonicTime now)
+    private Next Join(WorkerInput.Joined input, MonotonicTime now)
     {
-        var decision = new Next(this);
-        foreach (var (time, run) in Deadlines)
-        {
-            if (time > now) break;
-            decision = decision.Then(schedule => schedule.Supervise(run, new SupervisorInput.Tick(), now));
-        }
-
-        return decision;
+        var (id, group, value, partitions, check) = input;
+        var joined = Set(new(new(group, id), value, partitions, check)).MarkUnsent(id) with { ActiveCount = ActiveCount + 1 };
+        return Phase == LeasePhase.Ended ? joined.Leave(id, now)
+            : check is null ? joined
+            : new Next(joined, new WorkerEffect.WatchHealth(id, check));
     }
+
+    private Next Leave(Guid id, MonotonicTime now)
+    {
+        if (Members.GetValueOrDefault(id) is not { IsLeaving: false } member) return this;
+
+        var leaving = Set(member with { IsLeaving = true });
+        return member.Works.IsEmpty ? leaving.EndMember(id) : leaving.ForEach(member.Works.Keys, (one, work) => one.EndWork(id, work, now));
+    }
+
+    private Next EndMember(Guid id)
+    {
+        var ended = this with { ActiveCount = ActiveCount - 1 };
+        return Members[id].WasReported && Phase != LeasePhase.Ended
+            ? new(ended.MarkUnsent(id), new WorkerEffect.EndMember(id, LeaveTimeout))
+            : new Next(ended with { Members = Members.Remove(id) }, new WorkerEffect.EndMember(id, TimeSpan.Zero));
+    }
+
+    private Next End(MonotonicTime now) => (this with { Phase = LeasePhase.Ended }).ForEach(Members.Values, (one, member) =>
+        member.HasLeft ? new(one, new WorkerEffect.EndMember(member.Key.Id, TimeSpan.Zero)) : one.Leave(member.Key.Id, now));
+
+    private Next AddWork(WorkerInput.WorkAdded added, MonotonicTime now)
+    {
+        if (Members.GetValueOrDefault(added.Member) is not { IsLeaving: false } member)
+            return new(this, new WorkerEffect.EndWork(added.Work));
+
+        return Set(member with { Works = member.Works.Add(added.Work, new(new(added.ReportsProgress), IsEnding: false)) })
+            .MarkUnsent(added.Member)
+            .ForEach(member.Assignments.Keys, (one, number) => one.Adjust(new(added.Member, added.Work, number), now));
+    }
+
+    private Next EndWork(Guid id, int number, MonotonicTime now)
+    {
+        if (Members.GetValueOrDefault(id)?.Works.GetValueOrDefault(number) is not { IsEnding: false } work) return this;
+
+        var ending = Set(Members[id] with { Works = Members[id].Works.SetItem(number, work with { IsEnding = true }) }).MarkUnsent(id);
+        return work.Supervisors.IsEmpty
+            ? ending.RemoveWork(id, number)
+            : ending.ForEach(work.Supervisors.Keys, (one, partition) => one.Adjust(new(id, number, partition), now));
+    }
+
+    private Next RemoveWork(Guid id, int number)
+    {
+        var member = Members[id] with { Works = Members[id].Works.Remove(number) };
+
+        // The cluster may know failures of this work, which would otherwise count against the rest.
+        var unsent = member.Works.IsEmpty ? Unsent : member.Assignments.Keys.Aggregate(Unsent, (all, partition) => all.Add(id, partition));
+        var removed = new Next(Set(member) with { Unsent = unsent }, new WorkerEffect.EndWork(number));
+        return member.HasLeft ? removed.Then(one => one.EndMember(id)) : removed;
+    }
+
+    /// <remarks>The next lease does not wait for the runs of this one: one that hangs would keep all other partitions idle.</remarks>
+    private Next DropLease(MonotonicTime now)
+    {
+        var outside = this with { Phase = LeasePhase.Outside, Epoch = Epoch + 1, Sent = null, RetryAt = MonotonicTime.Never };
+        return outside.Assign([], now)
+            .Then(one => one.ForEach(one.Members.Values, (state, member) => state.Set(member with { HasJoined = false })));
+    }
+
+    /// <remarks>The process keeps trying also after a refusal. An exception would stop the host, and perhaps a needed voter.</remarks>
+    private Next BackOff(Obstacle obstacle, MonotonicTime now) =>
+        (this with { RetryAt = now + (obstacle.IsRefusal ? RefusalBackoff : PartClient.RetryBackoff) }).Note(obstacle);
+
+    private Next Note(Obstacle obstacle)
+    {
+        var notice = obstacle.IsRefusal ? WorkerNotice.JoinRefused : WorkerNotice.JoinDelayed;
+        var noted = this with { Obstacle = obstacle, LastNotice = notice };
+        return LastNotice == notice ? noted : new Next(noted, new WorkerEffect.Log(notice, Group: "", obstacle.Problem));
+    }
+
+    private WorkerSchedule EndBackoffs(MonotonicTime now)
+    {
+        var waited = RetryAt <= now ? this with { RetryAt = MonotonicTime.Never } : this;
+        return now < RejoinAt ? waited : Members.Values.Where(member => member.Refusal is not null)
+            .Aggregate(waited with { RejoinAt = MonotonicTime.Never }, (one, member) => one.MarkUnsent(member.Key.Id));
+    }
+
+    private Next Assign(ImmutableArray<MemberView> views, MonotonicTime now)
+    {
+        var named = views.Select(view => view.Id).ToImmutableSortedSet();
+        var emptied = Viewed.Except(named).Select(id => new MemberView(id, MemberStanding.Ready, []));
+        return (this with { Viewed = named }).ForEach(views.Concat(emptied), (one, view) => one.Assign(view, now));
+    }
+
+    private Next Assign(MemberView view, MonotonicTime now)
+    {
+        if (Members.GetValueOrDefault(view.Id) is not { } before) return this;
+        if (before.Restriction == view.Restriction && before.Assignments.Values.SequenceEqual(view.Assignments)) return this;
+
+        var assignments = view.Assignments.ToImmutableSortedDictionary(one => one.Number, one => one);
+        var member = before with { Assignments = assignments, Restriction = view.Restriction };
+        var changed = view.Assignments.Where(one => one != before.Assignments.GetValueOrDefault(one.Number)).Select(one => one.Number)
+            .Concat(before.Assignments.Keys.Where(number => !assignments.ContainsKey(number)));
+        var adjusted = Set(member).ForEach(changed, (one, number) => one.Reassign(member, number, now));
+        return view.Restriction != before.Restriction && member.ExplainRestriction() is { } text
+            ? adjusted.With(new WorkerEffect.Log(WorkerNotice.ShareWithheld, member.Key.Group, text))
+            : adjusted;
+    }
+
+    /// <remarks>A fresh assignment needs no report. For any other, the cluster may wait for a release, or know an old state.</remarks>
+    private Next Reassign(LocalMember member, int number, MonotonicTime now)
+    {
+        var needsReport = member.Assignments.GetValueOrDefault(number) is { } assignment
+            && (assignment.Revocation is not null || assignment.Token != assignment.FirstToken
+                || member.Works.Values.Any(work => work.Find(number).IsStuck));
+        return (needsReport ? this with { Unsent = Unsent.Add(member.Key.Id, number) } : this)
+            .ForEach(member.Works.Keys, (one, work) => one.Adjust(new(member.Key.Id, work, number), now));
+    }
+
+    /// <summary>Tells a supervisor whether its work should run.</summary>
+    private Next Adjust(RunKey run, MonotonicTime now) =>
+        Members.GetValueOrDefault(run.Member) is { } member && member.Works.GetValueOrDefault(run.Work) is { IsEnding: false }
+        && member.Assignments.GetValueOrDefault(run.Partition) is { Revocation: null } assignment
+            ? Supervise(run, new SupervisorInput.Granted(assignment.Token, assignment.History), now)
+            : Supervise(run, new SupervisorInput.Withdrawn(), now);
+
+    private Next TickSupervisors(MonotonicTime now) => ForEach(
+        Deadlines.TakeWhile(deadline => deadline.Time <= now), (one, due) => one.Supervise(due.Run, new SupervisorInput.Tick(), now));
 
     private Next Supervise(RunKey run, SupervisorInput input, MonotonicTime now)
     {
-        var work = Works[run.Work];
+        var member = Members.GetValueOrDefault(run.Member);
+        if (member?.Works.GetValueOrDefault(run.Work) is not { } work) return this;
+
         var before = work.Find(run.Partition);
         var (after, effects) = before.Step(input, now);
-
-        var deadlines = Deadlines.Remove((before.Deadline, run));
-        var updated = this with
+        var (updated, deadlines) = (work.Set(run.Partition, after), Deadlines.Remove((before.Deadline, run)));
+        var needsReport = member.Assignments.GetValueOrDefault(run.Partition) is { } assignment
+            && (assignment.Revocation is not null || (input is not SupervisorInput.Granted && GetSummary(before) != GetSummary(after)));
+        var state = Set(member with { Works = member.Works.SetItem(run.Work, updated) }) with
         {
-            Works = Works.SetItem(run.Work, work.Set(run.Partition, after)),
             Deadlines = after.Deadline == MonotonicTime.Never ? deadlines : deadlines.Add((after.Deadline, run)),
+            Unsent = needsReport ? Unsent.Add(run.Member, run.Partition) : Unsent,
         };
-        var needsReport = NeedsReport
-            || Assignments.Find(run.Partition).Exists(one => one.IsRevoked || updated.FindHealthChange(one).IsSome);
-        var decision = new Next(updated with { NeedsReport = needsReport }, effects.Map(ToOwnEffect).Strict());
-        var hasBecomeStuck = after.Health == WorkHealth.Stuck && before.Health != WorkHealth.Stuck;
-        return hasBecomeStuck ? decision.With(new WorkerEffect.WarnOfStuckRun(run)) : decision;
 
-        WorkerEffect ToOwnEffect(SupervisorEffect effect) =>
-            effect == SupervisorEffect.Start ? new WorkerEffect.Start(run, (long)after.Token) : new WorkerEffect.Cancel(run);
+        var decision = new Next(state, effects.Map(ToOwnEffect).Strict());
+        if (after.IsStuck && !before.IsStuck)
+            decision = decision.With(new WorkerEffect.Log(WorkerNotice.RunStuck, member.Key.Group, $"{run.Partition}"));
+        var hasEnded = updated is { IsEnding: true, Supervisors.IsEmpty: true };
+        return hasEnded ? decision.Then(one => one.RemoveWork(run.Member, run.Work)) : decision;
+
+        static (int, bool, bool) GetSummary(Supervisor one) => (one.FailureCount, one.AwaitsProgress, one.IsStuck);
+
+        WorkerEffect ToOwnEffect(SupervisorEffect effect) => effect == SupervisorEffect.Start
+            ? new WorkerEffect.Start(run, after)
+            : new WorkerEffect.Cancel(run, member.ExplainStop(run.Work, run.Partition));
     }
 
-    private Next EndWorks()
-    {
-        var decision = new Next(this);
-        foreach (var (number, work) in Works)
-            if (work.IsEnding && work.Supervisors.IsEmpty)
-                decision = decision.Then(schedule =>
-                    new(schedule with { Works = schedule.Works.Remove(number) }, new WorkerEffect.EndWork(number)));
-        return decision;
-    }
-
-    /// <remarks>A join does not wait for the runs of the lost lease: one that hangs would keep all other partitions idle.</remarks>
-    private Next JoinOrLeave() => (Phase, IsLeaving) switch
-    {
-        (not MemberPhase.Left, true) when Works.IsEmpty => new Next(this with { Phase = MemberPhase.Left }, new WorkerEffect.Leave()),
-        (MemberPhase.Outside, false) when RetryAt == MonotonicTime.Never => new Next(
-            this with { Phase = MemberPhase.Joining, Epoch = Epoch + 1 },
-            new WorkerEffect.Join(Epoch + 1, GetSupervisors().Map(running => running.Partition).Strict())),
-        _ => this,
-    };
+    private Next HoldLease() => Phase == LeasePhase.Outside && ActiveCount > 0 && RetryAt == MonotonicTime.Never
+        ? new Next(this with { Phase = LeasePhase.Opening }, new WorkerEffect.HoldLease(Epoch))
+        : this;
 
     private Next Report()
     {
-        if (Phase != MemberPhase.Holding || !NeedsReport || IsReporting || RetryAt != MonotonicTime.Never) return this;
+        if (Phase != LeasePhase.Holding || Unsent.IsEmpty || Sent is not null || RetryAt != MonotonicTime.Never) return this;
 
-        var assignments = Assignments.Values.ToSeq().Strict();
-        var report = new WorkerEffect.Report(
-            Sequence + 1,
-            HasWork: Works.Exists(work => !work.IsEnding),
-            Released: assignments.Filter(one => one.IsRevoked && !IsActiveOn(one)).Map(one => one.Token).Strict(),
-            Health: assignments.Choose(FindHealthChange).Strict());
-        var informed = this with { NeedsReport = false };
-        return LastReport.Exists(last => Covers(last, report))
-            ? informed
-            : new Next(informed with { Sequence = report.Sequence, LastReport = report, IsReporting = true }, report);
+        var batch = Unsent.TakeBatch(Members.GetValueOrDefault);
+        var members = batch.Members.Select(Members.GetValueOrDefault).OfType<LocalMember>().ToList();
+        var partitions =
+            from one in batch.Partitions
+            let member = Members.GetValueOrDefault(one.Member)
+            let assignment = member?.Assignments.GetValueOrDefault(one.Number)
+            where assignment is not null
+            select member.CreateReport(assignment);
+        var report = new WorkerEffect.Report(Lease, Sequence + 1, new(members.Select(member => member.CreateReport())), new(partitions));
+        var rest = this with { Unsent = Unsent.Except(batch) };
+        if (report.Members.IsEmpty && report.Partitions.IsEmpty) return rest.Report();
+
+        var sending = members.Aggregate(rest, (one, member) => one.Set(member with { WasReported = true }));
+        return new(sending with { Sequence = report.Sequence, Sent = batch }, report);
     }
 
-    private static bool Covers(WorkerEffect.Report last, WorkerEffect.Report next)
+    private Next Confirm(UnsentChanges sent, Arr<MemberRefusal> refusals, MonotonicTime now)
     {
-        var released = new Set<Ascending<long>, long>(last.Released);
-        var health = new Set<Ascending<(long, WorkHealth)>, (long, WorkHealth)>(last.Health.Map(one => (one.Token, one.Health)));
-        return last.HasWork == next.HasWork
-            && next.Released.ForAll(released.Contains)
-            && next.Health.ForAll(one => health.Contains((one.Token, one.Health)));
+        var problems = refusals.ToImmutableDictionary(refusal => refusal.Member, refusal => refusal.Problem);
+        var rejoinAt = refusals.IsEmpty ? RejoinAt : MonotonicTime.Min(RejoinAt, now + RefusalBackoff);
+        return (this with { Sent = null, Obstacle = null, LastNotice = null, RejoinAt = rejoinAt })
+            .ForEach(sent.Members, (one, id) => one.Confirm(id, problems.GetValueOrDefault(id)));
     }
 
-    /// <summary>A run from an earlier ownership does not count: the partition has been given to others since.</summary>
-    private bool IsActiveOn(Assignment assignment) =>
-        Works.Exists(work => work.Find(assignment.Number).ActiveToken.Exists(token => token >= assignment.FirstToken));
-
-    /// <summary>Uses the worst health of all work on the partition. Single failures and normal stops are not reported.</summary>
-    private Option<HealthChange> FindHealthChange(Assignment assignment)
+    private Next Confirm(Guid id, string? refusal)
     {
-        var supervisors = Works.Values.ToSeq().Map(work => work.Find(assignment.Number)).Strict();
-        if (supervisors.FindBest(one => (int)one.Health).Case is not Supervisor worst) return None;
+        if (Members.GetValueOrDefault(id) is not { } member) return this;
+        if (member.HasLeft && !Unsent.Members.Contains(id))
+            return new(this with { Members = Members.Remove(id) }, new WorkerEffect.EndMember(id, TimeSpan.Zero));
 
-        var health = (worst.Health, worst.Token.IsSome) switch
-        {
-            (WorkHealth.Stuck, _) => IsActiveOn(assignment) ? WorkHealth.Stuck : WorkHealth.Failing,
-            (_, false) => assignment.Health,
-            (WorkHealth.Working, _) when worst.Phase is WorkPhase.Stopping => assignment.Health,
-            (WorkHealth.Unproven, _) => assignment.IsProbe && worst.Failures.IsSome ? WorkHealth.Failing : assignment.Health,
-            _ => worst.Health,
-        };
-        return health == assignment.Health ? None : new HealthChange(assignment.Token, health, worst.Probation);
-    }
-
-    /// <param name="Supervisors">By their partitions. Only those that have a lease or a run.</param>
-    private sealed record Work(bool IsEnding, Supervisors Supervisors = default)
-    {
-        private static readonly Supervisor Unused = new();
-
-        public Supervisor Find(int partition) => Supervisors.Find(partition).IfNone(Unused);
-
-        public Work Set(int partition, Supervisor supervisor) => this with
-        {
-            Supervisors = supervisor is { Token.IsNone: true, Phase: WorkPhase.Idle }
-                ? Supervisors.Remove(partition)
-                : Supervisors.AddOrUpdate(partition, supervisor),
-        };
+        var confirmed = Set(member with { HasJoined = refusal is null, Refusal = refusal });
+        return refusal is null && !member.HasJoined ? new(confirmed, new WorkerEffect.Log(WorkerNotice.Joined, member.Key.Group, $"{id}"))
+            : refusal is not null && member.Refusal is null
+                ? new Next(confirmed, new WorkerEffect.Log(WorkerNotice.JoinRefused, member.Key.Group, refusal))
+            : confirmed;
     }
 }

@@ -1,6 +1,5 @@
 using System.Diagnostics.Metrics;
 using System.Reactive.Concurrency;
-using System.Reactive.Linq;
 using System.Threading.Tasks;
 using Microsoft.Extensions.Logging;
 
@@ -10,32 +9,45 @@ namespace RxRaft.Hosting;
 /// <param name="Scheduler">Runs timers and replies. Neither code of the application nor a logger may run there.</param>
 /// <param name="Threads">Runs those. They may block.</param>
 internal sealed record WorkerServices(
-    IRaftClient<WorkerTable, WorkerCommand, WorkerResult> Client, LeaseKeeper Leases, IScheduler Scheduler, ObserverScheduler Threads,
-    ILogger Logger)
+    IWorkerConnection Cluster, LeaseKeeper Leases, IScheduler Scheduler, ObserverScheduler Threads, ILogger Logger)
 {
     /// <summary>Null in a client.</summary>
     public RaftHost? Host { get; init; }
 
     public required WorkTracker Work { get; init; }
 
+    public required WorkHealthChecks HealthChecks { get; init; }
+
     /// <summary>Counts the runs that have failed; null without metrics.</summary>
     public Counter<long>? Failures { get; init; }
 
-    /// <summary>Runs the work on partitions. It may block for ever, so it must not take the threads that its cancellation needs.</summary>
-    public ObserverScheduler WorkThreads => Threads.Handlers;
-
-    /// <summary>Observes a query, and begins again after the rejections that a condition accepts.</summary>
+    /// <inheritdoc cref="PartClient.RetryRequests"/>
     public IObservable<T> Observe<TArgument, T>(
-        RaftQuery<WorkerTable, TArgument, T> query, TArgument argument, Func<RejectionCause, bool> isTemporary) =>
-        Client.Observe(query, argument).Select(value => value.Result).RetryWhen(failures => failures.SelectMany(failure =>
-            failure is RaftRequestException { Failure: RequestFailure.Rejected, Cause: var cause } && isTemporary(cause)
-                ? Observable.Timer(WorkerSchedule.RetryBackoff, Scheduler)
-                : Observable.Throw<long>(failure)));
+        RaftQuery<WorkerTable, TArgument, T> query, TArgument argument, Action<Exception>? onFailure = null) =>
+        Cluster.Observe(query, argument).RetryRequests(Scheduler, onFailure);
 
-    /// <summary>Calls work of the application that this process owns.</summary>
-    public Task RunAsync(WorkId work, Func<Task> run) => Work.RunAsync(work with { LeaseLifetime = Leases.Lifetime }, run);
+    /// <summary>Calls work of the application that this process owns, and watches its progress.</summary>
+    public async Task RunAsync(WorkId work, WorkOptions options, WorkContext context, Func<Task> run)
+    {
+        using var deadline = context.RequireProgress(options.ProgressTimeout, Scheduler);
+        await Work.RunAsync(work with { LeaseLifetime = Leases.Lifetime }, run).ContinueInline();
+    }
 
-    public void CountFailure(string group)
+    /// <param name="reason">Why the work starts in this process.</param>
+    public RunLog CreateRunLog(string group, string work, string reason)
+    {
+        var log = Logger.CreateRunLog(work, reason, Threads.Run);
+        return log with
+        {
+            Failed = (failure, isStopping) =>
+            {
+                log.Failed(failure, isStopping);
+                if (!isStopping) Threads.Run(() => CountFailure(group));
+            },
+        };
+    }
+
+    private void CountFailure(string group)
     {
         try
         {
@@ -46,6 +58,4 @@ internal sealed record WorkerServices(
             // A listener that fails must not end the process.
         }
     }
-
-    public void Log(Action<ILogger> write) => Threads.Run(() => write(Logger));
 }

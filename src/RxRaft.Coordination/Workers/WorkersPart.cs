@@ -7,13 +7,10 @@ namespace RxRaft.Hosting;
 /// <summary>The part of the workers, with its queries and its tables for operators.</summary>
 internal static class WorkersPart
 {
-    /// <summary>The key that wakes all members, because an operator revokes a lease without naming its member.</summary>
-    private const string AnyMember = "any member";
-
-    public static readonly RaftQuery<WorkerTable, MemberKey, MemberView> Assignments =
-        new RaftQuery<WorkerTable, MemberKey, MemberView>("assignments", MemberView.Of)
-            .ChangedBy(FindChangedMembers)
-            .ChangedBy((WorkerCommand.ForLeases leases) => leases.Command is LeaseCommand.Revoke ? [AnyMember] : [], keyOf: _ => AnyMember);
+    public static readonly RaftQuery<WorkerTable, LeaseId, ProcessView> Assignments =
+        new RaftQuery<WorkerTable, LeaseId, ProcessView>("assignments", ProcessView.Of)
+            .ChangedBy(FindChangedProcesses, keyOf: lease => lease.Holder)
+            .ChangedBy((WorkerCommand.ForLeases leases) => leases.Command is LeaseCommand.Revoke(var lease) ? [lease] : []);
 
     public static readonly RaftQuery<WorkerTable, string, GroupMember[]> Members =
         new RaftQuery<WorkerTable, string, GroupMember[]>("members", (table, group) => [.. GetMembers(table, group)])
@@ -28,22 +25,16 @@ internal static class WorkersPart
             .ChangedBy((before, after) => FindChangedKeys(before.Jobs, after.Jobs));
 
     public static readonly RaftPart<WorkerTable, WorkerCommand, WorkerResult> Instance =
-        new("workers", new WorkerStateMachine(), Assignments, Members, Shares, IsJobWaiting) { Describe = Describe };
+        new("workers", new WorkerStateMachine(new()), Assignments, Members, Shares, IsJobWaiting) { Describe = Describe };
 
     public static string GetName(PartitionState state) => $"{state}".ToLowerInvariant();
 
     private static IEnumerable<string> FindChangedGroups(WorkerTable before, WorkerTable after) =>
         FindChangedKeys(before.Groups, after.Groups);
 
-    /// <remarks>The standing of each member also depends on the number of partitions of its group.</remarks>
-    private static IEnumerable<MemberKey> FindChangedMembers(WorkerTable before, WorkerTable after) =>
-        from name in FindChangedGroups(before, after)
-        let old = before.Groups.GetValueOrDefault(name) ?? GroupState.Create(0)
-        let current = after.Groups.GetValueOrDefault(name) ?? GroupState.Create(0)
-        from id in old.Partitions == current.Partitions
-            ? FindChangedKeys(old.Members, current.Members)
-            : old.Members.Keys.Concat(current.Members.Keys)
-        select new MemberKey(name, id);
+    private static IEnumerable<Guid> FindChangedProcesses(WorkerTable before, WorkerTable after) =>
+        FindChangedKeys(before.Processes, after.Processes)
+            .Where(holder => before.Processes.GetValueOrDefault(holder)?.Token != after.Processes.GetValueOrDefault(holder)?.Token);
 
     /// <summary>Returns the keys that were added, removed, or given another object. It walks through both in their order.</summary>
     private static IEnumerable<TKey> FindChangedKeys<TKey, TValue>(
@@ -68,11 +59,14 @@ internal static class WorkersPart
 
     private static bool HasWaitingJob(WorkerTable table, string group) => table.Jobs.GetValueOrDefault(group)?.Phase == JobPhase.Waiting;
 
-    private static IEnumerable<GroupMember> GetMembers(WorkerTable table, string group) =>
-        GetShares(table, group).Select(share => share.Member);
+    private static IEnumerable<GroupMember> GetMembers(WorkerTable table, string name) =>
+        table.Groups.GetValueOrDefault(name)?.Members.Select(member => new GroupMember(member.Key, member.Value.Value)) ?? [];
 
-    private static IEnumerable<Share> GetShares(WorkerTable table, string group) => table.Groups.GetValueOrDefault(group)?.Members
-        .Select(member => new Share(new(member.Key, member.Value.Value), member.Value.Assignments)) ?? [];
+    private static IEnumerable<Share> GetShares(WorkerTable table, string name) =>
+        from member in table.Groups.GetValueOrDefault(name)?.Members.AsEnumerable() ?? []
+        where !member.Value.Owned.IsEmpty
+        let tokens = table.Groups[name].GetAssignments(member.Value).Select(one => new PartitionToken(one.Number, one.Token))
+        select new Share(new(member.Key, member.Value.Value), [.. tokens]);
 
     private static IEnumerable<PartTable> Describe(WorkerTable table, DateTimeOffset now) =>
     [
@@ -80,40 +74,68 @@ internal static class WorkersPart
         new("members", ["group", "value", "partitions", "state", .. LeaseTable.Columns],
             from entry in table.Groups
             from member in entry.Value.Members.Values
-            let holder = table.Leases.Describe(member.Lease, now)
-            select (string[])[entry.Key, member.Value, $"{member.Assignments.Count}", DescribeState(entry.Value, member), .. holder]),
+            let holder = table.Leases.Describe(table.GetLease(member), now)
+            select (string[])[entry.Key, member.Value, $"{member.Owned.Count}", DescribeState(member), .. holder]),
         new("owners", ["group", "partition", "value", "state", "token", .. LeaseTable.Columns],
-            table.Groups.Keys.SelectMany(name => DescribeOwners(table, name, now))),
+            table.Groups.SelectMany(entry => DescribeOwners(table, entry.Key, entry.Value, now))),
     ];
 
-    private static string DescribeState(GroupState group, MemberState member) => group.GetStanding(member) switch
+    private static string DescribeState(MemberState member) => member.Standing switch
     {
         MemberStanding.NoWork => "no work",
         MemberStanding.OtherNumber => $"wants {member.Partitions} partitions",
-        MemberStanding.Unhealthy => "unhealthy",
-        MemberStanding.Waiting => "waiting",
-        _ => "ready",
+        MemberStanding.Failing => "failing",
+        MemberStanding.Cooldown or MemberStanding.AwaitsProbe or MemberStanding.Probing => $"quarantined after {member.QuarantineCause}",
+        MemberStanding.Unhealthy => $"unhealthy: {member.FailedCheck}",
+        MemberStanding.Waiting or MemberStanding.Draining => "waiting",
+        MemberStanding.Ready => "ready",
+        _ => throw Unreachable.Case(member.Standing),
     };
 
-    private static IEnumerable<string[]> DescribeOwners(WorkerTable table, string name, DateTimeOffset now) =>
-        from member in table.Groups[name].Members.Values
-        from assignment in member.Assignments
-        orderby assignment.Number
-        let state = GetName(table.Groups[name].GetState(assignment))
-        let holder = table.Leases.Describe(member.Lease, assignment.Since, now)
-        select (string[])[name, $"{assignment.Number}", member.Value, state, $"{assignment.Token}", .. holder];
+    private static IEnumerable<string[]> DescribeOwners(WorkerTable table, string name, GroupState own, DateTimeOffset now) =>
+        from record in own.Records.Values
+        where record.Owner is not null
+        let member = own.Members[record.Owner!.Value]
+        let number = record.Assignment!.Number
+        let since = record.KeepsFailing ? TextFormat.Invariant($" since {record.Failure!.SinceDate:u}: {record.Failure.Error}") : ""
+        let state = GetName(own.GetState(number)) + since
+        let holder = table.Leases.Describe(table.GetLease(member), record.Since, now)
+        select (string[])[name, $"{number}", member.Value, state, $"{record.Assignment!.Token}", .. holder];
 }
 
-/// <summary>What a member observes of itself.</summary>
-/// <param name="Token">See <see cref="MemberState.Token"/>.</param>
-internal sealed record MemberView(ImmutableList<Assignment> Assignments, long Token, MemberStanding Standing)
+/// <summary>What a process observes of itself.</summary>
+/// <param name="Token">See <see cref="ProcessState.Token"/>.</param>
+/// <param name="Members">Only those that own partitions, or get less than their share.</param>
+internal sealed record ProcessView(long Token, ImmutableArray<MemberView> Members)
 {
-    /// <remarks>After a restore, a member may still hold its old lease. It must not return to the partitions of the backup.</remarks>
-    public static MemberView Of(WorkerTable table, MemberKey key) =>
-        table.Find(key) is { } member && !table.Leases.Entries[member.Lease].IsRevoked
-            ? new(member.Assignments, member.Token, table.Groups[key.Group].GetStanding(member))
-            : new([], Token: 0, MemberStanding.NoWork);
+    /// <remarks>After a restore, a process may still hold its old lease. It must not return to the partitions of the backup.</remarks>
+    public static ProcessView Of(WorkerTable table, LeaseId lease)
+    {
+        if (table.Processes.GetValueOrDefault(lease.Holder) is not { } process || process.Lease != lease || !table.Leases.IsOpen(lease))
+            return new(Token: 0, []);
+
+        var members =
+            from key in process.Members
+            let own = table.Groups[key.Group]
+            let member = own.Members[key.Id]
+            where !member.Owned.IsEmpty || MemberView.GetRestriction(member) != MemberStanding.Ready
+            select new MemberView(key.Id, MemberView.GetRestriction(member), [.. own.GetAssignments(member)]);
+        return new(process.Token, [.. members]);
+    }
+}
+
+/// <param name="Restriction">See <see cref="GetRestriction"/>.</param>
+internal sealed record MemberView(Guid Id, MemberStanding Restriction, ImmutableArray<Assignment> Assignments)
+{
+    /// <summary>Returns the standing of a member if its process should log that, and otherwise <c>Ready</c>.</summary>
+    public static MemberStanding GetRestriction(MemberState? member) =>
+        member?.Standing is MemberStanding.Waiting or MemberStanding.Cooldown or MemberStanding.Draining or MemberStanding.OtherNumber
+            or MemberStanding.Unhealthy
+            ? member.Standing
+            : MemberStanding.Ready;
 }
 
 /// <summary>The partitions of one member.</summary>
-internal sealed record Share(GroupMember Member, ImmutableList<Assignment> Assignments);
+internal sealed record Share(GroupMember Member, ImmutableArray<PartitionToken> Partitions);
+
+internal readonly record struct PartitionToken(int Number, long Token);

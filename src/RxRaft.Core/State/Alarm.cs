@@ -137,11 +137,15 @@ public sealed record AlarmKind(string Name)
     /// </remarks>
     public static readonly AlarmKind NoLeaderWork = new(nameof(NoLeaderWork));
 
-    /// <summary>Leader work has kept failing for 10 s, or still runs 10 s after its cancellation.</summary>
+    /// <summary>Leader work has failed at least three times without progress, over 30 s or more.</summary>
     /// <remarks>
-    /// Remove the cause that the log names. A leader hands over by itself, if another voter can try the work. The alarm ends when a run
-    /// has lasted 10 s longer than the last one that failed. Work that ignores its token needs a restart.
+    /// Remove the cause that the log names. If only this node has that cause, run <c>rxraft transfer</c>. The alarm ends when the work
+    /// reports progress, or, if it never does, when a run has lasted 3 minutes.
     /// </remarks>
+    public static readonly AlarmKind LeaderWorkFailing = new(nameof(LeaderWorkFailing));
+
+    /// <summary>Leader work still runs 10 s after its cancellation, so this node cannot start it again.</summary>
+    /// <remarks>Restart the process, and pass the token to every call. A leader hands over by itself, if another voter can work.</remarks>
     public static readonly AlarmKind LeaderWorkStuck = new(nameof(LeaderWorkStuck));
 
     /// <summary>Three of the last five writes, or answers of other nodes, took too long for the election timeout.</summary>
@@ -168,8 +172,8 @@ public sealed record AlarmKind(string Name)
     {
         IdentityRejected, SnapshotFailed, StateDiverged, ApplyStopped, StateMachineStalled, UpgradeFailed, LowDiskSpace,
         IncomingSnapshotDropped, TimerStuck, WallClockDisagrees, OutboxStuck, OutboxPaused, RestoreUnconfirmed, CertificateRefused,
-        CertificateExpiring, MemberUnreachable, NoLeaderWork, LeaderWorkStuck, TimeoutsTooShort, WritesStalled, SnapshotDamaged,
-        LogDamaged,
+        CertificateExpiring, MemberUnreachable, NoLeaderWork, LeaderWorkFailing, LeaderWorkStuck, TimeoutsTooShort, WritesStalled,
+        SnapshotDamaged, LogDamaged,
     }.AsSeq();
 
     /// <summary>Returns the name.</summary>

@@ -18,9 +18,6 @@ public sealed record PreferenceState(Option<NodeId> LastLeader, MonotonicTime Le
     /// <summary>Whether an operator has chosen this node as the leader, and no other node has led since.</summary>
     public bool IsChosen { get; init; }
 
-    /// <summary>Until then, this node reports <see cref="ApplyProgress.HasFailedWork"/>.</summary>
-    public MonotonicTime FailedWorkUntil { get; init; }
-
-    /// <summary>When the alarm <see cref="AlarmKind.LeaderWorkStuck"/> was last raised.</summary>
-    public MonotonicTime WorkAlarmSince { get; init; }
+    /// <summary>Until then, this node does not hand over again for code that only a leader runs, such as its work or a timer.</summary>
+    public MonotonicTime ToleratesStallsUntil { get; init; }
 }

@@ -36,8 +36,8 @@ public sealed record StalledWork(LogIndex Index, string Description)
 [Experimental("RXRAFT001")]
 public readonly record struct ApplyProgress(LogIndex LastApplied, StateMachineLoad Load)
 {
-    /// <summary>Whether its leader work hangs, or it has handed over within the last 10 minutes because that work failed.</summary>
-    public bool HasFailedWork { get; init; }
+    /// <summary>Whether a run of its leader work ignores its cancellation, so that it could not start that work again.</summary>
+    public bool HasStuckWork { get; init; }
 }
 
 /// <summary>The load of a state machine, including its reads.</summary>

@@ -102,7 +102,7 @@ public enum RejectionCause
     /// <summary>The node that an operator has named is not a member.</summary>
     UnknownMember = 71,
 
-    /// <summary>A condition of a change of the settings does not hold. Read them again.</summary>
+    /// <summary>A condition of a change does not hold. Read the data again.</summary>
     ConditionFailed = 72,
 
     /// <summary>The remote client lacks the permission for this part, or has tried to act for another holder of a lease.</summary>

@@ -2,41 +2,35 @@ using Next = RxRaft.Decision<RxRaft.Supervisor, RxRaft.SupervisorEffect>;
 
 namespace RxRaft;
 
-/// <summary>Decides when one piece of work under a lease starts, stops and starts again: leader work, or that on a partition.</summary>
+/// <summary>Decides when one piece of work under a lease starts, stops and starts again, such as leader work.</summary>
 /// <remarks>
-/// At most one run exists at a time. A run that fails is restarted, as a transient child of an Erlang supervisor is. Where that supervisor
-/// would give up, this one reports its <see cref="Health"/> and keeps trying: its owner may be able to move the work.
+/// At most one run exists at a time. A run that fails is restarted, as a transient child of an Erlang supervisor is. Failures count as
+/// one streak until the work makes progress. The supervisor never gives up: its owner may move the work, or raise an alarm.
 /// </remarks>
-internal sealed record Supervisor : IReducer<Supervisor, SupervisorInput, SupervisorEffect>
+/// <param name="ReportsProgress">Whether the work is known to report its progress. The length of a run then means nothing.</param>
+internal sealed record Supervisor(bool ReportsProgress = false) : IReducer<Supervisor, SupervisorInput, SupervisorEffect>
 {
-    /// <summary>Work is <see cref="WorkHealth.Failing"/> or <see cref="WorkHealth.Stuck"/> after this time.</summary>
-    public static readonly TimeSpan UnhealthyAfter = TimeSpan.FromSeconds(10);
+    /// <summary>A run is stuck when it has ignored its cancellation for this time.</summary>
+    public static readonly TimeSpan StuckAfter = TimeSpan.FromSeconds(10);
 
-    /// <summary>Two errors within minutes are common in healthy work, and must not move it.</summary>
-    private const int MinFailures = 3;
-
-    private static readonly TimeSpan FirstBackoff = TimeSpan.FromSeconds(1), MaxBackoff = TimeSpan.FromSeconds(10);
-
-    /// <summary>Above the usual timeouts, such as the 100 s of <c>HttpClient</c>. A failure after a longer run is a new one.</summary>
-    private static readonly TimeSpan LongRun = TimeSpan.FromMinutes(2);
-
-    /// <summary>Up to this length, runs that fail equally late show a timeout, such as the 130 s for a TCP connect on Linux.</summary>
-    private static readonly TimeSpan MaxTimeout = TimeSpan.FromMinutes(5);
-
-    public static TimeSpan MaxProbation => MaxTimeout + UnhealthyAfter;
+    /// <summary>A run of work that reports nothing counts as progress after this time.</summary>
+    /// <remarks>It is above the usual timeouts: 100 s for <c>HttpClient</c>, and 130 s for a TCP connect on Linux.</remarks>
+    public static readonly TimeSpan LongRun = TimeSpan.FromMinutes(3);
 
     public WorkPhase Phase { get; private init; } = new WorkPhase.Idle();
-
-    public WorkHealth Health { get; private init; }
 
     /// <summary>The fencing token of the lease, while that is held.</summary>
     public Option<long> Token { get; private init; }
 
-    /// <summary>The latest failures under this lease.</summary>
+    /// <summary>The failures since the latest progress, including those at earlier owners.</summary>
     public Option<FailureStreak> Failures { get; private init; }
 
-    /// <summary>How long a run must last until the work counts as <see cref="WorkHealth.Working"/> again.</summary>
-    public TimeSpan Probation { get; private init; }
+    /// <summary>Whether the work has failed, or was granted as a probe, and has made no progress since.</summary>
+    public bool AwaitsProgress { get; private init; }
+
+    public bool IsStuck => Phase is WorkPhase.Stopping { IsStuck: true };
+
+    public int FailureCount => Failures.Case is FailureStreak streak ? streak.Count : 0;
 
     /// <summary>The token of the run that has not returned yet, whether it is cancelled or not.</summary>
     public Option<long> ActiveToken => (Phase, Token.Case) switch
@@ -46,13 +40,20 @@ internal sealed record Supervisor : IReducer<Supervisor, SupervisorInput, Superv
         _ => Option<long>.None,
     };
 
-    public MonotonicTime Deadline => (Phase, Health) switch
+    public MonotonicTime Deadline => Phase switch
     {
-        (WorkPhase.Running(var since), not WorkHealth.Working) => since + Probation,
-        (WorkPhase.BackingOff(var until), _) => until,
-        (WorkPhase.Stopping(var since, _), not WorkHealth.Stuck) => since + UnhealthyAfter,
-        _ => MonotonicTime.Never,
+        WorkPhase.Running(var since) when AwaitsProgress && !ReportsProgress => since + LongRun,
+        WorkPhase.BackingOff => NotBefore,
+        WorkPhase.Stopping { IsStuck: false, Since: var since } => since + StuckAfter,
+        WorkPhase.Idle or WorkPhase.Running or WorkPhase.Stopping => MonotonicTime.Never,
+        _ => throw Unreachable.Case(Phase),
     };
+
+    /// <summary>The end of the backoff.</summary>
+    private MonotonicTime NotBefore { get; init; }
+
+    /// <summary>The token of the latest grant. A leader that regains its lease in the same term continues its streak.</summary>
+    private Option<long> GrantedToken { get; init; }
 
     /// <summary>Work that has returned by itself is not started again with this token.</summary>
     private Option<long> FinishedToken { get; init; }
@@ -63,92 +64,100 @@ internal sealed record Supervisor : IReducer<Supervisor, SupervisorInput, Superv
         (_, SupervisorInput.Granted granted) => Withdraw(now).Then(withdrawn => withdrawn.Grant(granted, now)),
         (_, SupervisorInput.Withdrawn) => Withdraw(now),
 
-        (WorkPhase.Running, SupervisorInput.Returned) => ToIdle() with { FinishedToken = Token, Failures = None },
-        (WorkPhase.Running, SupervisorInput.Interrupted) => ToIdle() with { Token = None, Failures = None },
-        (WorkPhase.Running(var since), SupervisorInput.Failed failed) => BackOff(failed, now - since, now),
+        (WorkPhase.Running, SupervisorInput.Progressed) => EndStreak() with { ReportsProgress = true },
+        (WorkPhase.Running, SupervisorInput.Returned) => EndStreak().ToIdle() with { FinishedToken = Token },
+        (WorkPhase.Running, SupervisorInput.Interrupted) => ToIdle() with { Token = None },
+        (WorkPhase.Running, SupervisorInput.Failed(var error)) => CountFailure(error, now).ToIdle().Start(now),
+        (WorkPhase.Running, SupervisorInput.Aborted(var error)) => CountFailure(error, now).Cancel(now),
 
         // Work that is being stopped may fail in any way, such as with a token that its store refuses.
         (WorkPhase.Stopping, SupervisorInput.Returned or SupervisorInput.Interrupted or SupervisorInput.Failed) => ToIdle().Start(now),
 
-        (WorkPhase.Running, SupervisorInput.Tick) when now >= Deadline => this with { Health = WorkHealth.Working },
-        (WorkPhase.BackingOff, SupervisorInput.Tick) when now >= Deadline => Run(now),
-        (WorkPhase.Stopping, SupervisorInput.Tick) when now >= Deadline => this with { Health = WorkHealth.Stuck },
+        (WorkPhase.Running, SupervisorInput.Tick) when now >= Deadline => EndStreak(),
+        (WorkPhase.BackingOff, SupervisorInput.Tick) when now >= Deadline => Start(now),
+        (WorkPhase.Stopping stopping, SupervisorInput.Tick) when now >= Deadline => this with { Phase = stopping with { IsStuck = true } },
         _ => this,
     };
 
     /// <summary>Returns for how long a cancelled run has not returned; zero if there is none.</summary>
     public TimeSpan GetStoppingTime(MonotonicTime now) => Phase is WorkPhase.Stopping stopping ? now - stopping.Since : TimeSpan.Zero;
 
-    private Supervisor ToIdle() => this with { Phase = new WorkPhase.Idle(), Health = WorkHealth.Working };
+    private Supervisor ToIdle() => this with { Phase = new WorkPhase.Idle() };
+
+    private Supervisor EndStreak() => this with { Failures = None, AwaitsProgress = false };
+
+    private Supervisor CountFailure(string error, MonotonicTime now)
+    {
+        var since = Failures.Case is FailureStreak earlier ? earlier.Since : now;
+        var streak = new FailureStreak(FailureCount + 1, since, now, error);
+        return this with { Failures = streak, AwaitsProgress = true, NotBefore = now + streak.Backoff };
+    }
+
+    private Next Cancel(MonotonicTime now) => new(this with { Phase = new WorkPhase.Stopping(now, (long)Token) }, SupervisorEffect.Cancel);
 
     private Next Withdraw(MonotonicTime now)
     {
-        var withdrawn = this with { Token = None, Failures = None };
-        return (Phase, Token.Case) switch
+        var stopped = Phase switch
         {
-            (WorkPhase.Running, long token) =>
-                new Next(withdrawn.ToIdle() with { Phase = new WorkPhase.Stopping(now, token) }, SupervisorEffect.Cancel),
-            (WorkPhase.Stopping, _) => withdrawn,
-            _ => withdrawn.ToIdle(),
+            WorkPhase.Running => Cancel(now),
+            WorkPhase.Stopping => this,
+            WorkPhase.Idle or WorkPhase.BackingOff => ToIdle(),
+            _ => throw Unreachable.Case(Phase),
         };
+        return stopped.Then(state => state with { Token = None });
     }
 
     private Next Grant(SupervisorInput.Granted granted, MonotonicTime now)
     {
-        var holding = this with { Token = granted.Token, Probation = granted.Probation };
+        var holding = GrantedToken.Is(granted.Token) ? this : Inherit(granted.History, now);
+        holding = holding with { Token = granted.Token, GrantedToken = granted.Token };
         return Phase is WorkPhase.Idle ? holding.Start(now) : holding;
     }
 
-    /// <summary>Makes the first run under a lease.</summary>
-    private Next Start(MonotonicTime now) => Token.IsNone || Token.IsSameAs(FinishedToken)
-        ? this
-        : (this with { Health = Probation > TimeSpan.Zero ? WorkHealth.Unproven : WorkHealth.Working }).Run(now);
-
-    private Next Run(MonotonicTime now) => new(this with { Phase = new WorkPhase.Running(now) }, SupervisorEffect.Start);
-
-    private Supervisor BackOff(SupervisorInput.Failed failed, TimeSpan runLength, MonotonicTime now)
+    private Supervisor Inherit(WorkHistory? history, MonotonicTime now) => this with
     {
-        var earlier = Failures.Case as FailureStreak;
-        var isTimeout = runLength < MaxTimeout && (runLength - earlier?.RunLength)?.Duration() < UnhealthyAfter;
-        var hasMadeProgress = failed.HasMadeProgress.IfNone(runLength >= LongRun && !isTimeout);
-        var streak = earlier is null || hasMadeProgress
-            ? new FailureStreak(now, Count: 1, FirstBackoff, runLength, failed.Error)
-            : new FailureStreak(earlier.Since, earlier.Count + 1, Durations.Min(2 * earlier.Backoff, MaxBackoff), runLength, failed.Error);
-        return this with
-        {
-            Phase = new WorkPhase.BackingOff(now + streak.Backoff),
-            Health = streak.Count >= MinFailures && now - streak.Since >= UnhealthyAfter ? WorkHealth.Failing : WorkHealth.Unproven,
-            Failures = streak,
+        Failures = history is { Failures: > 0 and var count } ? new FailureStreak(count, now, now, Error: "") : None,
+        AwaitsProgress = history is not null,
+        NotBefore = now + (history?.Delay ?? TimeSpan.Zero),
+        ReportsProgress = ReportsProgress || history is { ReportsProgress: true },
+    };
 
-            // Work that fails after a timeout seems healthy until then, so the next run must last longer than this one.
-            Probation = hasMadeProgress ? UnhealthyAfter : Durations.Min(runLength + UnhealthyAfter, MaxProbation),
-        };
-    }
+    private Next Start(MonotonicTime now) =>
+        Token.IsNone || Token.IsSameAs(FinishedToken) ? this
+        : now < NotBefore ? this with { Phase = new WorkPhase.BackingOff() }
+        : new Next(this with { Phase = new WorkPhase.Running(now) }, SupervisorEffect.Start);
 }
 
-/// <summary>Failures that follow each other without a long run between them.</summary>
+/// <summary>Failures that follow each other without progress between them.</summary>
 /// <param name="Since">The time of the first one.</param>
-/// <param name="Count">Their number.</param>
-/// <param name="Backoff">The backoff after the latest one.</param>
-/// <param name="RunLength">That of the run that has failed last.</param>
-/// <param name="Error">The type of the latest exception. Its message could quote data, and health checks show this text.</param>
-internal sealed record FailureStreak(MonotonicTime Since, int Count, TimeSpan Backoff, TimeSpan RunLength, string Error);
-
-/// <summary>Whether work gets done, from the best to the worst. The numbers are stored.</summary>
-internal enum WorkHealth
+/// <param name="Last">The time of the latest one.</param>
+/// <param name="Error">
+/// The type of the latest exception; empty if that was at an earlier owner. Its message could quote data, and health checks show this text.
+/// </param>
+internal sealed record FailureStreak(int Count, MonotonicTime Since, MonotonicTime Last, string Error)
 {
-    /// <summary>No problem is known.</summary>
-    Working = 0,
+    /// <summary>So many failures in a row move work that can move. One or two are common in healthy work.</summary>
+    public const int FailuresToMove = 3;
 
-    /// <summary>It has failed, here or elsewhere, and has not run for its probation since.</summary>
-    Unproven = 1,
+    /// <summary>Enough for work to fail in several processes. A shorter outage of a store needs no operator.</summary>
+    private static readonly TimeSpan AlarmSpan = TimeSpan.FromSeconds(30);
 
-    /// <summary>It keeps failing.</summary>
-    Failing = 2,
+    private static readonly TimeSpan FirstBackoff = TimeSpan.FromSeconds(1), MaxBackoff = TimeSpan.FromSeconds(10);
 
-    /// <summary>A run ignores its cancellation, so no other can start.</summary>
-    Stuck = 3,
+    public TimeSpan Backoff => GetBackoff(Count);
+
+    /// <summary>Returns the time between the latest of so many failures and the next run.</summary>
+    public static TimeSpan GetBackoff(int count) => Durations.Min(FirstBackoff * (1 << Math.Clamp(count - 1, 0, 10)), MaxBackoff);
+
+    /// <param name="span">The time from the first of these failures to the latest.</param>
+    public static bool NeedsAlarm(int count, TimeSpan span) => count >= FailuresToMove && span >= AlarmSpan;
 }
+
+/// <summary>What the next owner of work must know, if the work has to show progress there.</summary>
+/// <param name="Failures">The number of failures since its latest progress.</param>
+/// <param name="Delay">What is left of its backoff.</param>
+/// <param name="ReportsProgress">See <see cref="Supervisor.ReportsProgress"/>.</param>
+internal sealed record WorkHistory(int Failures, TimeSpan Delay, bool ReportsProgress);
 
 internal abstract record WorkPhase
 {
@@ -159,10 +168,10 @@ internal abstract record WorkPhase
     public sealed record Running(MonotonicTime Since) : WorkPhase;
 
     /// <summary>The last run has failed.</summary>
-    public sealed record BackingOff(MonotonicTime Until) : WorkPhase;
+    public sealed record BackingOff : WorkPhase;
 
     /// <summary>The run with this token is cancelled, and has not returned.</summary>
-    public sealed record Stopping(MonotonicTime Since, long Token) : WorkPhase;
+    public sealed record Stopping(MonotonicTime Since, long Token, bool IsStuck = false) : WorkPhase;
 }
 
 internal abstract record SupervisorInput
@@ -170,11 +179,13 @@ internal abstract record SupervisorInput
     private SupervisorInput() { }
 
     /// <summary>The lease is held, in place of any with another token.</summary>
-    /// <param name="Probation">Above zero if the work has failed elsewhere.</param>
-    public sealed record Granted(long Token, TimeSpan Probation = default) : SupervisorInput;
+    public sealed record Granted(long Token, WorkHistory? History = null) : SupervisorInput;
 
     /// <summary>The lease has ended, or the work is no longer wanted.</summary>
     public sealed record Withdrawn : SupervisorInput;
+
+    /// <summary>The run has reported progress for the first time. Later reports would change nothing.</summary>
+    public sealed record Progressed : SupervisorInput;
 
     /// <summary>The run has ended without an exception.</summary>
     public sealed record Returned : SupervisorInput;
@@ -183,8 +194,10 @@ internal abstract record SupervisorInput
     public sealed record Interrupted : SupervisorInput;
 
     /// <param name="Error">The type of the run's exception.</param>
-    /// <param name="HasMadeProgress">Whether the run has got work done before. If that is unknown, a long run counts as such.</param>
-    public sealed record Failed(string Error, Option<bool> HasMadeProgress = default) : SupervisorInput;
+    public sealed record Failed(string Error) : SupervisorInput;
+
+    /// <summary>The run counts as failed although it has not ended: it has missed its deadline, or its health check fails.</summary>
+    public sealed record Aborted(string Error) : SupervisorInput;
 
     public sealed record Tick : SupervisorInput;
 }

@@ -11,15 +11,12 @@ internal abstract record LockCommand
     /// <summary>The highest fencing token that the sender has got, or 0. A cluster below it grants the sender nothing.</summary>
     public long SeenToken { get; init; }
 
-    /// <summary>Takes a lock, or with <paramref name="Waits"/> a place in its queue. Both last for the lifetime, unless renewed.</summary>
-    public sealed record Acquire(LeaseId Key, LockTarget Target, TimeSpan Lifetime, bool Waits) : LockCommand
-    {
-        /// <summary>See <see cref="LeaseKeeper.Process"/>.</summary>
-        public string Process { get; init; } = "";
-    }
+    /// <summary>Takes a lock, or with <paramref name="Waits"/> a place in its queue.</summary>
+    /// <param name="Lease">The number of the lease of the key's holder, to which the request is attached.</param>
+    public sealed record Acquire(LeaseId Key, LockTarget Target, long Lease, bool Waits) : LockCommand;
 
-    /// <summary>Ends a request. If its <see cref="Acquire"/> has not arrived yet, that is refused during the lifetime.</summary>
-    public sealed record Release(LeaseId Key, TimeSpan Lifetime) : LockCommand;
+    /// <summary>Ends a request. If its <see cref="Acquire"/> arrives later, the next renewals of the lease end that.</summary>
+    public sealed record Release(LeaseId Key) : LockCommand;
 
     public sealed record ForLeases(LeaseCommand Command) : LockCommand;
 }
@@ -35,6 +32,9 @@ internal abstract record LockResult
 
     /// <summary>The lock is not free and the request does not wait; or its key is already used.</summary>
     public sealed record Refused : LockResult;
+
+    /// <summary>The lease of the request has ended.</summary>
+    public sealed record NoLease : LockResult;
 
     /// <summary>The request is wrong, or exceeds a limit.</summary>
     public sealed record Rejected(string Reason) : LockResult;

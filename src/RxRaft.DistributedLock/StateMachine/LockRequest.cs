@@ -24,8 +24,7 @@ internal sealed record LockTarget(string Name, LockMode Mode, int MaxCount = 1)
 }
 
 /// <summary>A holder or a waiter, as the cluster knows it.</summary>
-/// <param name="Target">Null if the request was released before it arrived. It then only blocks its key.</param>
 /// <param name="Arrival">Orders the waiters.</param>
 /// <param name="Token">The fencing token; 0 unless the request holds its lock.</param>
 /// <param name="HasWaited">Whether its client learns the token from the state or from a release, and not from its own command.</param>
-internal sealed record LockRequest(LeaseId Key, LockTarget? Target, long Arrival, long Token = 0, bool HasWaited = false);
+internal sealed record LockRequest(LeaseId Key, LockTarget Target, long Arrival, long Token = 0, bool HasWaited = false);

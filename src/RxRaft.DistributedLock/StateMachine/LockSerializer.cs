@@ -33,7 +33,7 @@ internal sealed class LockSerializer : ISerializer<LockCommand>, ISerializer<Loc
 
     private static Wire.Command ToMessage(LockCommand command) => command switch
     {
-        LockCommand.Acquire(var key, var target, var lifetime, var waits) { Process: var process } => new()
+        LockCommand.Acquire(var key, var target, var lease, var waits) => new()
         {
             Client = ToBytes(key.Holder),
             Acquire = new()
@@ -42,13 +42,11 @@ internal sealed class LockSerializer : ISerializer<LockCommand>, ISerializer<Loc
                 Name = target.Name,
                 Mode = (int)target.Mode,
                 MaxCount = target.MaxCount,
-                Lifetime = lifetime.Ticks,
+                Lease = lease,
                 Waits = waits,
-                Process = process,
             },
         },
-        LockCommand.Release(var key, var lifetime) =>
-            new() { Client = ToBytes(key.Holder), Release = new() { Number = key.Number, Lifetime = lifetime.Ticks } },
+        LockCommand.Release(var key) => new() { Client = ToBytes(key.Holder), Release = new() { Number = key.Number } },
         LockCommand.ForLeases(var inner) => new() { Leases = ToBytes(LeaseCommands, inner) },
         _ => throw new ArgumentOutOfRangeException(nameof(command)),
     };
@@ -56,10 +54,9 @@ internal sealed class LockSerializer : ISerializer<LockCommand>, ISerializer<Loc
     private static LockCommand FromMessage(Wire.Command message) => message.KindCase switch
     {
         CommandKind.Acquire when message.Acquire is var acquire => new LockCommand.Acquire(
-            new(GetClient(message), acquire.Number), new(acquire.Name, (LockMode)acquire.Mode, acquire.MaxCount), new(acquire.Lifetime),
-            acquire.Waits)
-        { Process = acquire.Process },
-        CommandKind.Release => new LockCommand.Release(new(GetClient(message), message.Release.Number), new(message.Release.Lifetime)),
+            new(GetClient(message), acquire.Number), new(acquire.Name, (LockMode)acquire.Mode, acquire.MaxCount), acquire.Lease,
+            acquire.Waits),
+        CommandKind.Release => new LockCommand.Release(new(GetClient(message), message.Release.Number)),
         CommandKind.Leases => new LockCommand.ForLeases(LeaseCommands.Deserialize(message.Leases.Memory)),
         _ => throw new FormatException("This version of RxRaft.DistributedLock does not know the kind of the command"),
     };
@@ -69,6 +66,7 @@ internal sealed class LockSerializer : ISerializer<LockCommand>, ISerializer<Loc
         LockResult.Granted(var token) => new() { Granted = token },
         LockResult.Queued => new() { Queued = true },
         LockResult.Refused => new() { Refused = true },
+        LockResult.NoLease => new() { NoLease = true },
         LockResult.Rejected(var reason) => new() { Rejected = reason },
         LockResult.OfLeases(var inner) => new() { Leases = ToBytes(LeaseResults, inner) },
         LockResult.Released { Grants: [] } => new() { Released = new() },
@@ -81,6 +79,7 @@ internal sealed class LockSerializer : ISerializer<LockCommand>, ISerializer<Loc
         ResultKind.Granted => new LockResult.Granted(message.Granted),
         ResultKind.Queued => new LockResult.Queued(),
         ResultKind.Refused => new LockResult.Refused(),
+        ResultKind.NoLease => new LockResult.NoLease(),
         ResultKind.Rejected => new LockResult.Rejected(message.Rejected),
         ResultKind.Leases => new LockResult.OfLeases(LeaseResults.Deserialize(message.Leases.Memory)),
         ResultKind.Released when message.Released.Grants is [] => LockResult.Released.WithoutGrants,

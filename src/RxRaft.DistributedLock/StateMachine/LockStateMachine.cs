@@ -5,10 +5,7 @@ using RxRaft.Hosting;
 namespace RxRaft.DistributedLock;
 
 /// <summary>Locks, reader-writer locks and semaphores, each with one queue that is served in the order of arrival.</summary>
-/// <remarks>
-/// Every request has a lease of its own, and its client renews only those that it still wants. So a request whose result or release was
-/// lost ends by itself. With one lease for a whole process, it would stay as long as that lives (CURATOR-202).
-/// </remarks>
+/// <remarks>Every request is a claim on the one lease of its process. The keeper of that lease ends those that nothing wants.</remarks>
 internal sealed class LockStateMachine(int maxRequests = 100_000) : ILeaseStateMachine<LockTable, LockCommand, LockResult>
 {
     public static readonly LockStateMachine Instance = new();
@@ -69,7 +66,7 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : ILeaseStateM
         new("holders", ["name", "mode", "token", "waiters", .. LeaseTable.Columns],
             from request in table.Requests.Values
             where request.Token > 0
-            let target = request.Target!
+            let target = request.Target
             let waiters = table.Queues[target].Waiters.Count
             orderby request.Token
             select (string[])[target.Name, $"{target.Mode}", $"{request.Token}", $"{waiters}", .. table.Leases.Describe(request.Key, now)]),
@@ -77,15 +74,16 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : ILeaseStateM
 
     private static (LockTable, LockResult) ApplyToLeases(LockTable table, LeaseCommand command, ApplyContext context)
     {
-        var (leases, expiredIds, result) = table.Leases.Apply(command, context);
-        var expired = expiredIds.Select(id => table.Requests[id]).ToList();
-        var targets = expired.Select(request => request.Target).OfType<LockTarget>().ToList();
+        var (leases, endedIds, result) = table.Leases.Apply(command, context);
+        var expired = endedIds.Select(id => table.Requests.GetValueOrDefault(id)).OfType<LockRequest>().ToList();
+        var targets = expired.ConvertAll(request => request.Target);
 
         // All are removed first, so that no lock goes to a waiter that has expired as well.
         var rest = expired.Aggregate(table with { Leases = leases }, (current, request) => current.Remove(request));
         var freed = table.Leases.IsPaused && !leases.IsPaused ? rest.Queues.Keys : targets;
         var granted = freed.Aggregate(rest, (current, target) => GrantToWaiters(current, target, context));
-        return (granted with { ExpiredCount = table.ExpiredCount + targets.Count }, new LockResult.OfLeases(result));
+        var hasExpired = endedIds.Count > expired.Count;       // a lease has ended, and not only requests that were given up
+        return (granted with { ExpiredCount = table.ExpiredCount + (hasExpired ? expired.Count : 0) }, new LockResult.OfLeases(result));
     }
 
     private static LockTable GrantToWaiters(LockTable table, LockTarget target, ApplyContext context)
@@ -93,7 +91,7 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : ILeaseStateM
         if (table.Leases.IsPaused) return table;
 
         while (table.Queues.GetValueOrDefault(target) is { Waiters.IsEmpty: false } queue
-            && table.Requests[queue.Waiters.Min.Key] is var first && queue.HasRoomFor(first.Target!))
+            && table.Requests[queue.Waiters.Min.Key] is var first && queue.HasRoomFor(first.Target))
         {
             var leases = table.Leases.IssueToken(first.Key, context);
             table = table.Remove(first).Add(first with { Token = leases.LastToken }) with { Leases = leases };
@@ -115,19 +113,18 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : ILeaseStateM
         return (after, new LockResult.Released { Grants = [.. grants] });
     }
 
-    private static LockTable BlockKey(LockTable table, LockCommand.Release release, ApplyContext context) =>
-        table.Add(new(release.Key, Target: null, Arrival: 0)) with
-        {
-            Leases = table.Leases.Grant(release.Key, release.Lifetime, process: "", context),
-        };
+    private static (LockTable, LockResult) Release(LockTable table, LockCommand.Release release, ApplyContext context) =>
+        table.Requests.GetValueOrDefault(release.Key) is { } request
+            ? HandOver(table.End(request), request.Target, release.Key.Holder, context)
+            : (table, LockResult.Released.WithoutGrants);
 
     private (LockTable, LockResult) Acquire(LockTable table, LockCommand.Acquire acquire, ApplyContext context)
     {
-        var (key, target, lifetime, waits) = acquire;
-        if (target?.IsValid() != true || !LeaseTable.IsValidLifetime(lifetime))
-            return Reject("Its name, mode, count or lifetime is out of range");
+        var (key, target, waits, lease) = (acquire.Key, acquire.Target, acquire.Waits, acquire.Key with { Number = acquire.Lease });
+        if (target?.IsValid() != true) return Reject("Its name, mode or count is out of range");
         if (table.Leases.FindTokenProblem(acquire.SeenToken).Case is string problem) return Reject(problem);
-        if (table.Requests.ContainsKey(key)) return (table, new LockResult.Refused());
+        if (!table.Leases.IsOpen(lease)) return (table, new LockResult.NoLease());
+        if (table.Leases.Contains(key)) return (table, new LockResult.Refused());
 
         var queue = table.Queues.GetValueOrDefault(target);
         if (queue is not null && queue.Held.MaxCount != target.MaxCount)
@@ -142,21 +139,11 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : ILeaseStateM
 
         var number = table.Leases.LastToken + 1;
         var request = new LockRequest(key, target, number, Token: isFree ? number : 0, HasWaited: !isFree);
-        var granted = table.Leases.Grant(key, lifetime, acquire.Process, context);
-        var leases = isFree ? granted.IssueToken(key, context) : granted with { LastToken = number };
+        var leases = table.Leases.Attach(key, lease, issuesToken: isFree, context);
         return (table.Add(request) with { Leases = leases }, isFree ? new LockResult.Granted(number) : new LockResult.Queued());
 
         (LockTable, LockResult) Reject(string reason) => (table, new LockResult.Rejected(reason));
     }
-
-    private (LockTable, LockResult) Release(LockTable table, LockCommand.Release release, ApplyContext context) =>
-        table.Requests.GetValueOrDefault(release.Key) switch
-        {
-            { Target: { } target } request => HandOver(table.End(request), target, release.Key.Holder, context),
-            null when LeaseTable.IsValidLifetime(release.Lifetime) && table.Requests.Count < maxRequests =>
-                (BlockKey(table, release, context), LockResult.Released.WithoutGrants),
-            _ => (table, LockResult.Released.WithoutGrants),
-        };
 
     private sealed class TableSerializer : ISerializer<LockTable>
     {

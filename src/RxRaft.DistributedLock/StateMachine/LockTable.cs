@@ -8,7 +8,7 @@ internal sealed record LockTable
 {
     public static readonly LockTable Empty = new();
 
-    /// <summary>Has a lease for each request. Its counter of tokens also numbers the arrivals.</summary>
+    /// <summary>Has a claim for each request. Its counter of tokens also numbers the arrivals.</summary>
     public LeaseTable Leases { get; init; } = new();
 
     /// <summary>The number of holders and waiters that have expired so far, for a metric.</summary>
@@ -48,17 +48,17 @@ internal sealed record LockTable
     {
         Requests = Requests.Add(request.Key, request),
         FormerWaiters = ChangeFormerWaiters(request, static (numbers, number) => numbers.Add(number)),
-        Queues = request.Target is { } target ? Queues.SetItem(target, GetQueue(target).Add(request)) : Queues,
+        Queues = Queues.SetItem(request.Target, GetQueue(request.Target).Add(request)),
     };
 
     public LockTable Remove(LockRequest request) => this with
     {
         Requests = Requests.Remove(request.Key),
         FormerWaiters = ChangeFormerWaiters(request, static (numbers, number) => numbers.Remove(number)),
-        Queues = request.Target is { } target ? SetQueue(target, Queues[target].Remove(request)) : Queues,
+        Queues = SetQueue(request.Target, Queues[request.Target].Remove(request)),
     };
 
-    /// <summary>Removes a request together with its lease.</summary>
+    /// <summary>Removes a request together with its claim.</summary>
     public LockTable End(LockRequest request) => Remove(request) with { Leases = Leases.Remove(request.Key) };
 
     private ImmutableSortedSet<long> GetFormerWaiters(Guid client) => FormerWaiters.GetValueOrDefault(client) ?? [];
@@ -90,7 +90,7 @@ internal sealed record LockQueue(LockTarget Held, int Holders, ImmutableSortedSe
     };
 
     public LockQueue Add(LockRequest request) => request.Token > 0
-        ? this with { Held = request.Target!, Holders = Holders + 1 }
+        ? this with { Held = request.Target, Holders = Holders + 1 }
         : this with { Waiters = Waiters.Add((request.Arrival, request.Key)) };
 
     public LockQueue Remove(LockRequest request) => request.Token > 0

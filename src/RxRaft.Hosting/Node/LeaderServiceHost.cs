@@ -12,7 +12,7 @@ namespace RxRaft.Hosting;
 /// <summary>Runs one leader service while the node is the leader, and stops it before the node transfers leadership.</summary>
 internal sealed class LeaderServiceHost<T>(
     RaftHost raft, IServiceScopeFactory scopeFactory, IOptions<RaftOptions> options, ILoggerFactory loggerFactory,
-    IProcessEnvironment process)
+    IProcessEnvironment process, TimeSpan? progressTimeout)
     : IHostedService, IDisposable
     where T : class, ILeaderService
 {
@@ -52,23 +52,9 @@ internal sealed class LeaderServiceHost<T>(
     private async Task RunWhileLeaderAsync()
     {
         var node = await raft.NodeStarted.FirstAsync().ToTask(stop.Token).ConfigureAwait(false);
-        await node.Runtime.LeaderWork.Run(ServiceName, (term, lost) => RunOnceAsync(new(node.Id, term), lost), stop.Token)
-            .ConfigureAwait(false);
+        await node.Runtime.LeaderWork.Run(ServiceName, RunOnceAsync, progressTimeout, stop.Token).ConfigureAwait(false);
     }
 
-    private async Task RunOnceAsync(Leadership leadership, CancellationToken leadershipLost)
-    {
-        logger.LeaderServiceStarted(ServiceName, leadership);
-        try
-        {
-            var token = leadership.Term.ToFencingToken();
-            await scopeFactory.RunAsync<T>(service => service.ExecuteAsync(token, leadershipLost)).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (leadershipLost.IsCancellationRequested)
-        {
-            // That is its usual end.
-        }
-
-        logger.LeaderServiceEnded(ServiceName, leadership, leadershipLost.IsCancellationRequested);
-    }
+    private Task RunOnceAsync(WorkContext context, CancellationToken leadershipLost) =>
+        scopeFactory.RunAsync<T>(service => service.ExecuteAsync(context.FencingToken, leadershipLost), context);
 }

@@ -43,10 +43,11 @@ internal sealed class NodeFactory(
                 outboxes.Measure, () => node!.Machines.GetQueryCounters(), alarms.Select(alarm => alarm.Kind));
             var storage    = new InstrumentedStorage(resources.Storage, metrics.StorageWriteDuration, environment.Time, history);
             var telemetry  = new NodeTelemetry(eventLogger, metrics, history, environment.Time);
+            var workLogger = log.Wrap(loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory));
             var hooks      = new HostHooks(telemetry, stopNode)
             {
                 LogObserverFailure = LogObserverFailure,
-                LogWorkFailure     = LogWorkFailure,
+                CreateRunLog       = work => workLogger.CreateRunLog(work, "this node leads", write => write()),
                 LogMissingCheck    = loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory).CheckUnavailable,
                 LogWrongKeys       = log.Wrap(loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory)).QueryKeysWrong,
                 Outboxes           = [.. handled],
@@ -78,7 +79,4 @@ internal sealed class NodeFactory(
 
     private void LogObserverFailure(string stream, Exception failure) =>
         loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory).ObserverFailed(failure, stream);
-
-    private void LogWorkFailure(string name, Term term, Exception failure, bool isStopping) =>
-        loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory).WorkFailed(failure, $"{name} in {term}", isStopping);
 }

@@ -1,14 +1,35 @@
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace RxRaft.Hosting;
 
 internal static class ServiceScopeExtensions
 {
+    /// <summary>Lets the services in the scope of a run inject its <see cref="WorkContext"/>.</summary>
+    public static IServiceCollection AddWorkContext(this IServiceCollection services)
+    {
+        services.TryAddScoped<RunScope>();
+        services.TryAddScoped(provider => provider.GetRequiredService<RunScope>().Context ?? throw new InvalidOperationException(
+            $"A {nameof(WorkContext)} exists only in the scope that RxRaft creates for a run: inject it into the service that RxRaft runs, "
+            + "do not register that service as a singleton, and pass the context on to scopes of your own"));
+        return services;
+    }
+
     /// <summary>Runs a service of the application in a new scope. The task also fails if creating or disposing it throws.</summary>
-    public static async Task RunAsync<T>(this IServiceScopeFactory scopes, Func<T, Task> run) where T : notnull
+    /// <param name="context">Null for code that is no run of supervised work.</param>
+    public static async Task RunAsync<T>(this IServiceScopeFactory scopes, Func<T, Task> run, WorkContext? context = null) where T : notnull
     {
         var scope = scopes.CreateAsyncScope();
-        await using (scope.ConfigureAwait(false)) await run(scope.ServiceProvider.GetRequiredService<T>()).ConfigureAwait(false);
+        await using (scope.ConfigureAwait(false))
+        {
+            if (context is not null) scope.ServiceProvider.GetRequiredService<RunScope>().Context = context;
+            await run(scope.ServiceProvider.GetRequiredService<T>()).ConfigureAwait(false);
+        }
+    }
+
+    private sealed class RunScope
+    {
+        public WorkContext? Context { get; set; }
     }
 }

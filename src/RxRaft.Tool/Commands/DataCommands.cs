@@ -28,7 +28,7 @@ internal static class DataCommands
     {
         var part = new Argument<string>("part") { Description = "Such as locks or workers." };
         var lease = new Argument<string>("lease") { Description = "From the column LEASE of rxraft parts." };
-        return new Command("revoke", "End the lease of a lock or of a worker, such as one that hangs.") { part, lease }
+        return new Command("revoke", "Revoke one lock, or the lease of a process with all its partitions and jobs.") { part, lease }
             .WithConnectionOptions().WithAction(async (input, output, cancellationToken) =>
             {
                 using var client = input.Connect();

@@ -126,7 +126,7 @@ internal sealed class MessageReader
             AwaitedSnapshotIndex = new(proto.AwaitedSnapshotIndex),
             Applied = new(new(proto.LastApplied), (StateMachineLoad)Math.Min(proto.StateMachineLoad, (uint)StateMachineLoad.Blocked))
             {
-                HasFailedWork = proto.HasFailedWork,
+                HasStuckWork = proto.HasStuckWork,
             },
         };
     }
@@ -176,7 +176,7 @@ internal sealed class MessageReader
         appendReply.Shortage = 0;
         appendReply.WriteTime = 0;
         appendReply.LastApplied = appendReply.StateMachineLoad = 0;
-        appendReply.HasFailedWork = false;
+        appendReply.HasStuckWork = false;
         return appendReply;
     }
 }

@@ -121,7 +121,7 @@ internal sealed class MessageWriter(int maximum)
         appendReply.WriteTime = (message.Result as AppendResult.Received)?.WriteTime.Ticks ?? 0;
         appendReply.LastApplied = message.Applied.LastApplied.Value;
         appendReply.StateMachineLoad = (uint)message.Applied.Load;
-        appendReply.HasFailedWork = message.Applied.HasFailedWork;
+        appendReply.HasStuckWork = message.Applied.HasStuckWork;
         return appendReply;
     }
 

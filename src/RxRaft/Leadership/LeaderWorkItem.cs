@@ -15,7 +15,7 @@ internal sealed class LeaderWorkItem
     private readonly LeaderWorkServices services;
     private readonly LeaderWork work;
     private WorkRun? run;
-    private WorkHealth reportedHealth;
+    private (string?, string?) reportedProblems;
     private Exception? error;
     private volatile Thread? startingThread;
     private volatile bool isStopped;
@@ -23,11 +23,12 @@ internal sealed class LeaderWorkItem
     public LeaderWorkItem(LeaderWork work, LeaderWorkServices services)
     {
         (this.work, this.services) = (work, services);
-        runner = new(services.Timers, services.Now, new(), static () => new SupervisorInput.Tick(), Execute);
+        var start = new Supervisor(ReportsProgress: work.ProgressTimeout is not null);
+        runner = new(services.Timers, services.Now, start, static () => new SupervisorInput.Tick(), Perform);
         runner.States.Subscribe(OnState);
     }
 
-    /// <summary>Called on any thread when <see cref="Problem"/> may have changed.</summary>
+    /// <summary>Called on any thread when <see cref="Failing"/> or <see cref="Stuck"/> has changed.</summary>
     public required Action OnHealthChanged { get; init; }
 
     /// <summary>Called once, on any thread, with the exception of <see cref="Completion"/> or null.</summary>
@@ -45,15 +46,17 @@ internal sealed class LeaderWorkItem
 
     public Supervisor Supervisor => runner.State;
 
-    /// <summary>The text for the alarm; null if there is no reason for one.</summary>
-    public string? Problem => runner.State switch
-    {
-        { Health: WorkHealth.Stuck } => $"The work of {work.Name} still runs 10 s after its cancellation, and this node cannot start it "
-            + "again: pass its token to every call, and restart the process",
-        { Health: WorkHealth.Failing, Failures.Case: FailureStreak failures } =>
-            $"The work of {work.Name} keeps failing with {failures.Error}: the log has its exceptions",
-        _ => null,
-    };
+    /// <summary>The text for <see cref="AlarmKind.LeaderWorkFailing"/>; null if there is no reason for it.</summary>
+    public string? Failing => runner.State is { Token.IsSome: true, Failures.Case: FailureStreak streak }
+        && FailureStreak.NeedsAlarm(streak.Count, streak.Last - streak.Since)
+            ? $"The work of {work.Name} keeps failing with {streak.Error}: the log has its exceptions"
+            : null;
+
+    /// <summary>The text for <see cref="AlarmKind.LeaderWorkStuck"/>; null if there is no reason for it.</summary>
+    public string? Stuck => runner.State.IsStuck
+        ? $"The work of {work.Name} still runs 10 s after its cancellation, and this node cannot start it again: "
+            + "pass its token to every call, and restart the process"
+        : null;
 
     /// <summary>Called when a lease begins, and with null when it ends. The token of the run is cancelled when this returns.</summary>
     public void OnLeaseChanged(Lease? lease)
@@ -74,25 +77,23 @@ internal sealed class LeaderWorkItem
         runner.Step(new SupervisorInput.Withdrawn());
     }
 
-    private void Execute(SupervisorEffect effect)
+    private IObservable<SupervisorInput> Perform(SupervisorEffect effect)
     {
         if (effect == SupervisorEffect.Cancel)
         {
-            run!.Cancel(services.Cancel);
-            return;
+            run!.Cancel(isStopped ? "it was stopped, or its node stops" : "this node has lost the leader's lease", services.Cancel);
+            return Effects<SupervisorInput>.None;
         }
 
         var term = Term.FromFencingToken((long)runner.State.Token);
-        var started = run = new(stop => RunAsync(term, stop), () => services.Leases.IsHeld(term), LogFailure, runner.Step);
-        runner.Defer(() => work.Start(started.Begin));
-
-        void LogFailure(Exception failure, bool isStopping) => services.LogFailure(work.Name, term, failure, isStopping);
+        run = new(runner.State, RunAsync, () => services.Leases.IsHeld(term), services.CreateLog($"{work.Name} in {term}"));
+        return run.Start(work.Start);
     }
 
     private void OnState(Supervisor state)
     {
-        if (state.Health != reportedHealth) runner.Defer(OnHealthChanged);
-        reportedHealth = state.Health;
+        if ((Failing, Stuck) != reportedProblems) runner.Defer(OnHealthChanged);
+        reportedProblems = (Failing, Stuck);
         if (!isStopped || state is not { Phase: WorkPhase.Idle, Token.IsNone: true }) return;
 
         runner.Dispose();
@@ -108,14 +109,15 @@ internal sealed class LeaderWorkItem
         else completion.SetException(reason);
     }
 
-    private async Task RunAsync(Term term, CancellationToken stop)
+    private async Task RunAsync(WorkContext context, CancellationToken stop)
     {
+        using var deadline = context.RequireProgress(work.ProgressTimeout, services.Timers);
         Task task;
         Current.Value = this;
         startingThread = Thread.CurrentThread;
         try
         {
-            task = work.Run(term, stop);
+            task = work.Run(context, stop);
         }
         finally
         {
@@ -128,8 +130,12 @@ internal sealed class LeaderWorkItem
 
 /// <summary>Work that runs while a node holds its lease.</summary>
 /// <param name="Name">Names it in alarms and logs.</param>
-/// <param name="Run">Gets the term, and a token that is cancelled when the lease ends.</param>
+/// <param name="Run">Gets the context, and a token that is cancelled when the lease ends.</param>
 /// <param name="Start">Starts each run, outside the node.</param>
 /// <param name="IsObserverCalling">For work that is an observable: whether the caller is its observer.</param>
 internal sealed record LeaderWork(
-    string Name, Func<Term, CancellationToken, Task> Run, Action<Action> Start, Func<bool> IsObserverCalling);
+    string Name, Func<WorkContext, CancellationToken, Task> Run, Action<Action> Start, Func<bool> IsObserverCalling)
+{
+    /// <summary>A run that reports no progress for this time counts as failed; null for no limit.</summary>
+    public TimeSpan? ProgressTimeout { get; init; }
+}

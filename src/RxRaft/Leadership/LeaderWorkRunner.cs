@@ -12,10 +12,10 @@ namespace RxRaft;
 /// <param name="Timers">Ends the backoffs before restarts. It must not run code of the application.</param>
 /// <param name="Now">The node's clock.</param>
 /// <param name="Cancel">Cancels the token of the work at once. Its callbacks may run later.</param>
-/// <param name="LogFailure">Gets the name of the work, its term, its exception, and whether it was already being stopped.</param>
+/// <param name="CreateLog">Gets the name of the work with its term.</param>
 internal sealed record LeaderWorkServices(
     LeaseTracker Leases, IScheduler Timers, Func<MonotonicTime> Now, Action<CancellationTokenSource> Cancel,
-    Action<string, Term, Exception, bool> LogFailure);
+    Func<string, RunLog> CreateLog);
 
 /// <summary>Runs the work that a node does only while it is the leader. The work is a task or an observable.</summary>
 /// <param name="scheduler">Starts tasks.</param>
@@ -26,7 +26,7 @@ internal sealed class LeaderWorkRunner(
 {
     private readonly Lock gate = new(), alarmGate = new();
     private Seq<LeaderWorkItem> workItems = [];
-    private string? alarm;
+    private string? failingAlarm, stuckAlarm;
     private bool isStopped;
     private Exception? haltReason;
 
@@ -47,9 +47,12 @@ internal sealed class LeaderWorkRunner(
 
     /// <summary>Runs work in every lease, until the node stops or the token is cancelled.</summary>
     /// <param name="name">Names the work in alarms and logs.</param>
-    public async Task Run(string name, Func<Term, CancellationToken, Task> work, CancellationToken cancellationToken)
+    /// <param name="progressTimeout">See <see cref="LeaderWork.ProgressTimeout"/>.</param>
+    public async Task Run(
+        string name, Func<WorkContext, CancellationToken, Task> work, TimeSpan? progressTimeout, CancellationToken cancellationToken)
     {
-        var workItem = Add(new(name, work, run => scheduler.Schedule(run), static () => false), _ => { }, cancellationToken);
+        var task = new LeaderWork(name, work, run => scheduler.Schedule(run), static () => false) { ProgressTimeout = progressTimeout };
+        var workItem = Add(task, _ => { }, cancellationToken);
         using var cancellation = cancellationToken.Register(() => workItem.Stop(error: null));
         await workItem.Completion.ConfigureAwait(false);
     }
@@ -67,7 +70,11 @@ internal sealed class LeaderWorkRunner(
             workItem.Stop(error: null);
         };
 
-        Task Run(Term term, CancellationToken leaseLost) => forwarder.Run(() => work(term), () => services.Leases.IsHeld(term), leaseLost);
+        Task Run(WorkContext context, CancellationToken leaseLost)
+        {
+            var term = Term.FromFencingToken(context.FencingToken);
+            return forwarder.Run(() => work(term), context, () => services.Leases.IsHeld(term), leaseLost);
+        }
     });
 
     /// <summary>Cancels all work, also that which is added later.</summary>
@@ -96,10 +103,10 @@ internal sealed class LeaderWorkRunner(
         var watch = new SingleAssignmentDisposable();
         LeaderWorkItem? workItem = null;
         var id = WorkId.OfLeader(work.Name);
-        workItem = new(work with { Run = (term, lost) => tracker.RunAsync(id, () => work.Run(term, lost)) }, services)
+        workItem = new(work with { Run = (context, lost) => tracker.RunAsync(id, () => work.Run(context, lost)) }, services)
         {
             // On another thread, because this one may be ending the lease, and must not run a step of the node within that.
-            OnHealthChanged = () => services.Timers.Schedule(UpdateAlarm),
+            OnHealthChanged = () => services.Timers.Schedule(UpdateAlarms),
             OnEnded = error =>
             {
                 watch.Dispose();
@@ -120,18 +127,23 @@ internal sealed class LeaderWorkRunner(
         return workItem;
     }
 
-    /// <summary>No other node does the work while this one leads, so the alarm also makes it hand over.</summary>
-    private void UpdateAlarm()
+    private void UpdateAlarms()
     {
         // Reported within the lock, so that the node gets the changes in their order.
         lock (alarmGate)
         {
-            var problems = WorkItems.AsEnumerable().Select(item => item.Problem).OfType<string>().Distinct().ToList();
-            var text = problems is [] ? null : string.Join(". ", problems);
-            if (text == alarm) return;
-
-            alarm = text;
-            report(new Input.AlarmChanged(AlarmKind.LeaderWorkStuck, Optional(text)));
+            UpdateAlarm(AlarmKind.LeaderWorkFailing, item => item.Failing, ref failingAlarm);
+            UpdateAlarm(AlarmKind.LeaderWorkStuck, item => item.Stuck, ref stuckAlarm);
         }
+    }
+
+    private void UpdateAlarm(AlarmKind kind, Func<LeaderWorkItem, string?> getProblem, ref string? reported)
+    {
+        var problems = WorkItems.AsEnumerable().Select(getProblem).OfType<string>().Distinct().ToList();
+        var text = problems is [] ? null : string.Join(". ", problems);
+        if (text == reported) return;
+
+        reported = text;
+        report(new Input.AlarmChanged(kind, Optional(text)));
     }
 }

@@ -20,7 +20,7 @@ internal class WorkTracker
 }
 
 /// <summary>A piece of work, which has the same id in every process.</summary>
-/// <param name="Name">Such as <c>job:report</c>.</param>
+/// <param name="Name">Names the work in the whole cluster.</param>
 /// <param name="Instance">Tells apart what may run at the same time, such as <c>partition 3</c>.</param>
 internal sealed record WorkId(string Name, string Instance = "")
 {

@@ -6,7 +6,7 @@ namespace RxRaft;
 /// <summary>Does the work of one outbox at one node.</summary>
 internal interface IOutboxRunner
 {
-    /// <summary>Runs for one lease: see <see cref="RaftNode.RunWhileLeaderAsync"/>.</summary>
+    /// <summary>Runs for one lease: see <c>RunWhileLeaderAsync</c>.</summary>
     Task RunAsync(Term term, CancellationToken leaseLost);
 
     /// <summary>Starts no attempt any more, because the node will stop. Completes when none runs.</summary>

@@ -4,7 +4,7 @@ using System.Threading.Tasks;
 namespace RxRaft;
 
 /// <summary>Renews the leases of a state machine in the memory of the leader, so that no command can delay them. Thread-safe.</summary>
-/// <remarks>Requests and replies are serialized. An empty reply means that nothing was renewed.</remarks>
+/// <remarks>Requests and replies are serialized. An empty reply means that the renewal needs the log.</remarks>
 internal interface ILeaseRenewer
 {
     /// <summary>Answers a request that another node has forwarded.</summary>

@@ -12,8 +12,8 @@ internal sealed record HostHooks(INodeTelemetry Telemetry, Func<Task> Stop)
     /// <summary>Logs the name of a stream and the exception of its observer. If it is null, they go to standard error.</summary>
     public Action<string, Exception>? LogObserverFailure { get; init; }
 
-    /// <summary>See <see cref="LeaderWorkServices.LogFailure"/>. If it is null, failures go to standard error.</summary>
-    public Action<string, Term, Exception, bool>? LogWorkFailure { get; init; }
+    /// <summary>See <see cref="LeaderWorkServices.CreateLog"/>. If it is null, only failures are logged, to standard error.</summary>
+    public Func<string, RunLog>? CreateRunLog { get; init; }
 
     /// <summary>Logs that a check cannot run in this program. If it is null, that goes to standard error.</summary>
     public Action<string>? LogMissingCheck { get; init; }

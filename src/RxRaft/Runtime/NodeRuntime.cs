@@ -56,7 +56,7 @@ internal sealed class NodeRuntime : IDisposable
         Operators = new OperatorRequests(View, Clients.Pending, Clients.Ids, membership, operatorInputs);
         Observers = new NodeObservers(bootTransition.State, now, Threads.Timers, Threads.Observers, ReportObserverFailure);
         LeaderWork = new LeaderWorkRunner(
-            new(Observers.Leases, Threads.Timers, now, Threads.CancelLeaderWork, options.Host?.LogWorkFailure ?? WriteWorkFailure),
+            new(Observers.Leases, Threads.Timers, now, Threads.CancelLeaderWork, options.Host?.CreateRunLog ?? CreateErrorLog),
             Threads.LeaderWork, Threads.Observers, Report, options.Host?.Work ?? WorkTracker.None);
     }
 
@@ -195,8 +195,9 @@ internal sealed class NodeRuntime : IDisposable
         Report(new Input.ObserverFailed(stream, failure.ToString()));
     }
 
-    private void WriteWorkFailure(string name, Term term, Exception failure, bool isStopping) => Console.Error.WriteLine(
-        $"RxRaft: the work of {name} at {Options.Id} has failed in {term}{(isStopping ? "" : ", and starts again")}: {failure}");
+    private RunLog CreateErrorLog(string work) => new(Started: (_, _) => { }, Ended: _ => { }, Failed: (failure, isStopping) =>
+        Console.Error.WriteLine(
+            $"RxRaft: the work of {work} at {Options.Id} has failed{(isStopping ? "" : ", and starts again")}: {failure}"));
 
     private void OnStep(Transition transition)
     {

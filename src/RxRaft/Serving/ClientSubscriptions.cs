@@ -90,7 +90,7 @@ internal sealed class ClientSubscriptions(IEventLoop loop, Func<MessageLane<Queu
 
     private readonly record struct Entry(IDisposable Sender, PartShare Share, int Bytes);
 
-    /// <summary>What each state machine has for itself, so that the observers of the application hold up no lock and no worker.</summary>
+    /// <summary>What each state machine has for itself, so that the observers of the application hold up no other part.</summary>
     private sealed class PartShare
     {
         /// <summary>By the names of the queries, so that many values of one do not delay those of another.</summary>

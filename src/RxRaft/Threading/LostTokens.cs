@@ -10,7 +10,7 @@ namespace RxRaft;
 /// </remarks>
 internal static class LostTokens
 {
-    /// <summary>Less than the margin of the shortest lease of a lock, with the default drift bound.</summary>
+    /// <summary>Less than the margin of the shortest lease, with the default drift bound.</summary>
     private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(20);
 
     /// <summary>Runs the callbacks on a new thread, and those that it does not reach in time on the thread pool.</summary>

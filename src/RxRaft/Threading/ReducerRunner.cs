@@ -42,6 +42,23 @@ internal sealed class ReducerRunner<TState, TInput, TEffect> : IDisposable where
         lock (gate) SetTimer();
     }
 
+    /// <summary>Creates a runner whose effects are observables. Their values are its next inputs.</summary>
+    /// <param name="timers">Runs the ticks, and gets the exception of a defect.</param>
+    /// <param name="now">The clock.</param>
+    /// <param name="start">The first state.</param>
+    /// <param name="createTick">Creates the input for a deadline.</param>
+    /// <param name="perform">
+    /// Called within the lock, in the order of the effects. Its result is subscribed when the lock is free again, so that may take other
+    /// locks. It must neither block nor fail, and must end by itself.
+    /// </param>
+    public ReducerRunner(
+        IScheduler timers, Func<MonotonicTime> now, TState start, Func<TInput> createTick, Func<TEffect, IObservable<TInput>> perform)
+        : this(timers, now, start, createTick, execute: _ => { }) => execute = effect =>
+    {
+        var results = perform(effect);
+        Defer(() => results.Subscribe(Step, Halt));
+    };
+
     public TState State { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
     /// <summary>The current state, and then that after the effects of each step. Subscribe while no step can run.</summary>
@@ -83,10 +100,15 @@ internal sealed class ReducerRunner<TState, TInput, TEffect> : IDisposable where
         }
         catch (Exception defect)
         {
-            // The owner of the loop must learn of it. A reader that has called this would only close its connection.
-            Dispose();
-            timers.Schedule(ExceptionDispatchInfo.Capture(defect).Throw);
+            Halt(defect);
         }
+    }
+
+    /// <remarks>The owner of the loop must learn of it. A reader that has called a step would only close its connection.</remarks>
+    private void Halt(Exception defect)
+    {
+        Dispose();
+        timers.Schedule(ExceptionDispatchInfo.Capture(defect).Throw);
     }
 
     private void CarryOut(Decision<TState, TEffect> decision)

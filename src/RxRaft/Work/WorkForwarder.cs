@@ -29,9 +29,9 @@ internal sealed class WorkForwarder<T>(string name, IObserver<T> observer, Obser
     /// <summary>Whether the caller is the observer, or code that the observer has started and may wait for.</summary>
     public bool IsObserverCalling => gate.IsHeldByCurrentThread || callingObserver.Value is not null;
 
-    /// <summary>Subscribes to the work, until it ends or the token is cancelled.</summary>
+    /// <summary>Subscribes to the work, until it ends or the token is cancelled. Each value counts as progress.</summary>
     /// <returns>Completes when the subscription is disposed, and the observer has returned.</returns>
-    public Task Run(Func<IObservable<T>> work, Func<bool> isHeld, CancellationToken leaseLost)
+    public Task Run(Func<IObservable<T>> work, WorkContext context, Func<bool> isHeld, CancellationToken leaseLost)
     {
         var (subscribed, ended) = (new TaskCompletionSource<IDisposable>(), new TaskCompletionSource<Exception?>());
         runEnded = ended;
@@ -43,7 +43,11 @@ internal sealed class WorkForwarder<T>(string name, IObserver<T> observer, Obser
         Scheduler.CurrentThread.Schedule(() => subscribed.SetResult(Subscribe(work, OnValue, ended)));
         return run;
 
-        void OnValue(T value) => Forward(value, runGate, isHeld, leaseLost);
+        void OnValue(T value)
+        {
+            context.ReportProgress();
+            Forward(value, runGate, isHeld, leaseLost);
+        }
     }
 
     /// <summary>Ends the observer with the error, or with a completion if it is null.</summary>

@@ -1,57 +1,98 @@
+using System.Reactive.Subjects;
 using System.Threading;
 using System.Threading.Tasks;
 
 namespace RxRaft;
 
 /// <summary>Carries out one run that a <see cref="Supervisor"/> has started. All work under a lease is called here. Thread-safe.</summary>
+/// <param name="supervisor">The state that has started it.</param>
 /// <param name="work">The code of the application. Gets the token that stops it.</param>
 /// <param name="isHeld">Whether the lease is still held. Reads the clock.</param>
-/// <param name="logFailure">Gets the exception of the work, and whether that was already being stopped. Must not throw.</param>
-/// <param name="onEnded">Gets the input for the supervisor, once, on any thread.</param>
 [System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1001", Justification = "The work may use its token for ever")]
-internal sealed class WorkRun(
-    Func<CancellationToken, Task> work, Func<bool> isHeld, Action<Exception, bool> logFailure, Action<SupervisorInput> onEnded)
+internal sealed class WorkRun(Supervisor supervisor, Func<WorkContext, CancellationToken, Task> work, Func<bool> isHeld, RunLog log)
 {
     private readonly CancellationTokenSource stop = new();
-    private volatile bool isCancelled;
+
+    /// <summary>Replays, because a run can be cancelled before its runner has subscribed.</summary>
+    private readonly ReplaySubject<SupervisorInput> inputs = new();
+
+    private volatile string? stopReason;
     private bool hasBegun;
 
-    private bool IsStopping => !isHeld() || isCancelled;
+    private bool IsStopping => !isHeld() || stopReason is not null;
 
-    /// <summary>Calls the work on this thread, unless the run was cancelled before.</summary>
-    public void Begin()
+    /// <summary>Returns what the supervisor must learn of the run, up to its end. Subscribe once: that starts the run.</summary>
+    /// <param name="start">Chooses the thread for the work.</param>
+    public IObservable<SupervisorInput> Start(Action<Action> start) => new Starter(this, start);
+
+    /// <summary>Cancels the token. A run that has not begun ends at once, because no thread may become free for it.</summary>
+    /// <param name="reason">For the log.</param>
+    /// <param name="cancel">Chooses the thread for the callbacks of the token.</param>
+    public void Cancel(string reason, Action<CancellationTokenSource> cancel)
+    {
+        stopReason ??= reason;
+        if (Interlocked.Exchange(ref hasBegun, true)) cancel(stop);
+        else End(new SupervisorInput.Interrupted());
+    }
+
+    private void Begin()
     {
         if (!Interlocked.Exchange(ref hasBegun, true)) _ = RunAsync();
     }
 
-    /// <summary>Cancels the token. A run that has not begun ends at once, because no thread may become free for it.</summary>
-    /// <param name="cancel">Chooses the thread for the callbacks of the token.</param>
-    public void Cancel(Action<CancellationTokenSource> cancel)
+    private void End(SupervisorInput outcome)
     {
-        isCancelled = true;
-        if (Interlocked.Exchange(ref hasBegun, true)) cancel(stop);
-        else onEnded(new SupervisorInput.Interrupted());
+        inputs.OnNext(outcome);
+        inputs.OnCompleted();
     }
 
-    private async Task RunAsync() => onEnded(await GetOutcomeAsync().ContinueInline());
+    private void Abort(string error, Exception failure)
+    {
+        if (IsStopping) return;
+
+        stopReason = $"it has failed with {error}";
+        log.Failed(failure, false);
+        inputs.OnNext(new SupervisorInput.Aborted(error));
+    }
+
+    private async Task RunAsync() => End(await GetOutcomeAsync().ContinueInline());
 
     private async Task<SupervisorInput> GetOutcomeAsync()
     {
         // The start may have waited in a queue, or through a pause of the process.
         if (IsStopping) return new SupervisorInput.Interrupted();
 
+        var context = new WorkContext((long)supervisor.Token, () => inputs.OnNext(new SupervisorInput.Progressed()), Abort);
+        log.Started(context.FencingToken, supervisor.FailureCount);
         try
         {
-            await work(stop.Token).ContinueInline();
+            await work(context, stop.Token).ContinueInline();
+            log.Ended(stopReason ?? "it has returned");
             return new SupervisorInput.Returned();
         }
         catch (Exception failure)
         {
             var isStopping = IsStopping;
-            if (isStopping && failure is OperationCanceledException) return new SupervisorInput.Interrupted();
+            var isInterrupted = isStopping && failure is OperationCanceledException;
+            if (!isInterrupted) log.Failed(failure, isStopping);
+            if (isStopping) log.Ended(stopReason ?? "its lease has ended");
+            return isInterrupted ? new SupervisorInput.Interrupted() : new SupervisorInput.Failed(failure.GetType().Name);
+        }
+    }
 
-            logFailure(failure, isStopping);
-            return new SupervisorInput.Failed(failure.GetType().Name);
+    private sealed class Starter(WorkRun run, Action<Action> start) : IObservable<SupervisorInput>
+    {
+        public IDisposable Subscribe(IObserver<SupervisorInput> observer)
+        {
+            var subscription = run.inputs.Subscribe(observer);
+            start(run.Begin);
+            return subscription;
         }
     }
 }
+
+/// <summary>Writes the log of one piece of work. The functions must not throw.</summary>
+/// <param name="Started">Gets the fencing token, and the number of failures since the latest progress.</param>
+/// <param name="Ended">Gets the reason, in English. Not called for a run that fails by itself.</param>
+/// <param name="Failed">Gets the exception, and whether the work was already being stopped.</param>
+internal sealed record RunLog(Action<long, int> Started, Action<string> Ended, Action<Exception, bool> Failed);

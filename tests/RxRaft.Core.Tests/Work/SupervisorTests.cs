@@ -12,7 +12,7 @@ public sealed class SupervisorTests
 
     public SupervisorTests() => run.Given(new Granted(1));
 
-    private WorkHealth Health => run.State.Health;
+    private int Failures => run.State.FailureCount;
 
     [Fact]
     public void Backoffs_double_up_to_ten_seconds()
@@ -25,61 +25,70 @@ public sealed class SupervisorTests
     }
 
     [Fact]
-    public void Failure_after_a_long_run_begins_with_the_first_backoff_again()
-    {
-        FailAt(0, 1_000, 3_000, 7_000, 135_000);
-
-        Assert.Equal([(136_000, Start)], run.WaitUntil(136_000));
-        Assert.Equal(WorkHealth.Unproven, Health);
-    }
-
-    [Fact]
-    public void Work_is_failing_when_its_failures_span_ten_seconds()
+    public void Progress_ends_the_streak_and_its_backoff()
     {
         FailAt(0, 1_000, 3_000, 7_000);
-        Assert.Equal(WorkHealth.Unproven, Health);
+        run.WaitUntil(15_000);
 
-        FailAt(15_000);
-        Assert.Equal(WorkHealth.Failing, Health);
-    }
+        run.Given(new Progressed(), Failure);
 
-    [Fact]
-    public void Two_isolated_errors_do_not_make_work_failing()
-    {
-        FailAt(5_000, 65_000);
-
-        Assert.Equal(WorkHealth.Unproven, Health);
+        Assert.Equal((1, (16_000.0, Start)), (Failures, Assert.Single(run.WaitUntil(16_000))));
     }
 
     [Theory]
-    [InlineData(130_000, 0, true), InlineData(130_000, 30_000, false), InlineData(3_600_000, 0, false)]
-    public void Long_runs_are_failing_if_they_end_as_a_timeout_would(int length, int growth, bool isFailing)
+    [InlineData(179_999, 2), InlineData(180_000, 1)]
+    public void Run_of_three_minutes_is_the_progress_of_work_that_reports_nothing(int length, int failures)
     {
-        FailAt(length, 2 * length + growth + 1_000, 3 * (length + growth) + 3_000);
+        FailAt(0, 1_000 + length);
 
-        Assert.Equal(isFailing, Health == WorkHealth.Failing);
+        Assert.Equal(failures, Failures);
     }
 
     [Fact]
-    public void Work_that_fails_after_timeouts_must_outlast_them_to_count_as_working()
+    public void Length_of_a_run_means_nothing_once_the_work_has_reported_progress()
     {
-        FailAt(30_000, 61_000, 93_000);
+        run.Given(new Progressed());
 
-        run.WaitUntil(136_999);
-        Assert.Equal(WorkHealth.Failing, Health);
-        run.WaitUntil(137_000);
-        Assert.Equal(WorkHealth.Working, Health);
+        FailAt(0, 3_600_000, 7_200_000);
+
+        Assert.Equal(3, Failures);
+    }
+
+    [Theory]
+    [InlineData(2, 600, false), InlineData(9, 29, false), InlineData(3, 30, true)]
+    public void Alarm_needs_three_failures_that_span_half_a_minute(int count, int seconds, bool isNeeded) =>
+        Assert.Equal(isNeeded, FailureStreak.NeedsAlarm(count, TimeSpan.FromSeconds(seconds)));
+
+    [Fact]
+    public void Next_owner_waits_for_the_rest_of_the_backoff_and_continues_the_streak()
+    {
+        run.Given(new Granted(2, new(Failures: 3, TimeSpan.FromSeconds(2), ReportsProgress: true)), new Interrupted());
+        Assert.Equal([(2_000, Start)], run.WaitUntil(600_000));
+
+        run.Given(Failure);
+
+        Assert.Equal((4, (608_000.0, Start)), (Failures, Assert.Single(run.WaitUntil(700_000))));
+    }
+
+    [Theory]
+    [InlineData(1, 2), InlineData(2, 0)]
+    public void Streak_outlasts_a_lease_only_under_the_same_token(long token, int failures)
+    {
+        FailAt(0, 1_000);
+
+        run.Given(new Withdrawn(), new Granted(token));
+
+        Assert.Equal(failures, Failures);
     }
 
     [Fact]
-    public void Work_that_has_failed_elsewhere_is_unproven_for_its_probation()
+    public void Aborted_run_is_cancelled_counts_once_and_starts_again_after_its_backoff()
     {
-        run.Given(new Granted(2, Probation: TimeSpan.FromSeconds(20)), new Interrupted());
+        Assert.Equal([Cancel], run.When(new Aborted("a progress timeout")));
 
-        run.WaitUntil(19_999);
-        Assert.Equal(WorkHealth.Unproven, Health);
-        run.WaitUntil(20_000);
-        Assert.Equal(WorkHealth.Working, Health);
+        run.Given(new Progressed(), Failure);
+
+        Assert.Equal((1, (1_000.0, Start)), (Failures, Assert.Single(run.WaitUntil(5_000))));
     }
 
     [Fact]
@@ -87,10 +96,10 @@ public sealed class SupervisorTests
     {
         Assert.Equal([Cancel], run.When(new Granted(2)));
         Assert.Empty(run.WaitUntil(60_000));
-        Assert.Equal((WorkHealth.Stuck, 1L), (Health, (long)run.State.ActiveToken));
+        Assert.Equal((true, 1L), (run.State.IsStuck, (long)run.State.ActiveToken));
 
         Assert.Equal([Start], run.When(Failure));
-        Assert.Equal((WorkHealth.Working, 2L), (Health, (long)run.State.ActiveToken));
+        Assert.Equal((false, 2L), (run.State.IsStuck, (long)run.State.ActiveToken));
     }
 
     [Fact]

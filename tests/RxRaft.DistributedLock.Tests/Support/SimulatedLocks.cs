@@ -38,7 +38,8 @@ internal sealed class SimulatedLocks : IDisposable
 
     public static IEqualityComparer<LockTable> TableComparer { get; } = EqualityComparer<LockTable>.Create(
         (one, other) => one!.Leases.LastToken == other!.Leases.LastToken && one.Requests.Values.SequenceEqual(other.Requests.Values)
-            && one.Leases.Entries.SequenceEqual(other.Leases.Entries),
+            && one.Leases.Claims.SequenceEqual(other.Leases.Claims) && one.Leases.Entries.Keys.SequenceEqual(other.Leases.Entries.Keys)
+            && one.Leases.Entries.Values.Zip(other.Leases.Entries.Values, AreEqual).All(isEqual => isEqual),
         table => table.Requests.Values.Aggregate(table.Leases.LastToken.GetHashCode(), HashCode.Combine));
 
     public Dictionary<NodeId, LeaseMonitor<LockTable, LockCommand, LockResult>> Monitors { get; } = [];
@@ -95,6 +96,9 @@ internal sealed class SimulatedLocks : IDisposable
         nodes.Dispose();
         Assert.Null(scheduler.CallFromOtherThread);
     }
+
+    private static bool AreEqual(LeaseEntry one, LeaseEntry other) =>
+        one.Claims.SequenceEqual(other.Claims) && one with { Claims = other.Claims } == other;
 
     /// <summary>Code that leaves the thread of the test would make its result depend on chance.</summary>
     private sealed class SingleThreadScheduler : HistoricalScheduler

@@ -36,6 +36,12 @@ internal sealed class SimulatedProcess
 
     public Func<LockCommand, TimeSpan> CommandDelay { get; set; } = _ => TimeSpan.FromMilliseconds(1);
 
+    /// <summary>Renewals in the memory of the leader still work.</summary>
+    public bool LosesProposals { get; set; }
+
+    /// <summary>Comes on top of <see cref="ReplyDelay"/>.</summary>
+    public Func<LockCommand, TimeSpan> ExtraReplyDelay { get; set; } = _ => TimeSpan.Zero;
+
     public TimeSpan ReplyDelay { get; set; } = TimeSpan.FromMilliseconds(1);
 
     public bool IsPaused => scheduler.IsPaused;
@@ -68,14 +74,18 @@ internal sealed class SimulatedProcess
     public IEnumerable<RaftLockHandle> GetValidHandles() => handles
         .Where(held => !(scheduler.IsPaused ? held.Key.HandleLostToken : held.Value).IsCancellationRequested).Select(held => held.Key);
 
-    private Task<long[]> RenewInMemoryAsync(LeaseCommand.Renew renew, CancellationToken cancellationToken) =>
+    private Task<LeaseResult?> RenewInMemoryAsync(LeaseCommand.Renew renew, CancellationToken cancellationToken) =>
         SendAsync(new LockCommand.ForLeases(renew), leader => Task.FromResult(group.Monitors[leader].Renew(renew)), cancellationToken);
 
     private Task<bool> ReadAsync(CancellationToken cancellationToken) =>
         SendAsync(new LockCommand.ForLeases(new LeaseCommand.Expire()), _ => Task.FromResult(true), cancellationToken);
 
     private Task<LockResult> ProposeAsync(LockCommand command, CancellationToken cancellationToken) => SendAsync(
-        command, leader => group.Cluster.GetNode<LockTable, LockCommand, LockResult>(leader).ProposeAsync(command), cancellationToken);
+        command,
+        leader => LosesProposals
+            ? new TaskCompletionSource<LockResult>().Task
+            : group.Cluster.GetNode<LockTable, LockCommand, LockResult>(leader).ProposeAsync(command),
+        cancellationToken);
 
     private Task<T> SendAsync<T>(LockCommand command, Func<NodeId, Task<T>> execute, CancellationToken cancellationToken)
     {
@@ -84,15 +94,15 @@ internal sealed class SimulatedProcess
         var reply = new TaskCompletionSource<T>();
         cancellationToken.Register(() => reply.TrySetCanceled(cancellationToken));
         scheduler.Schedule(RequestTimeout, () => reply.TrySetException(new RaftRequestException(RequestFailure.Unknown, "timed out")));
-        if (!LosesCommands) group.Cluster.Schedule(CommandDelay(command), () => _ = DeliverAsync(execute, reply));
+        if (!LosesCommands) group.Cluster.Schedule(CommandDelay(command), () => _ = DeliverAsync(command, execute, reply));
         return reply.Task;
     }
 
-    private async Task DeliverAsync<T>(Func<NodeId, Task<T>> execute, TaskCompletionSource<T> reply)
+    private async Task DeliverAsync<T>(LockCommand command, Func<NodeId, Task<T>> execute, TaskCompletionSource<T> reply)
     {
         if (group.Cluster.Leader.Case is not NodeId leader) return;
 
         var result = await execute(leader);
-        if (!LosesReplies) scheduler.Schedule(ReplyDelay, () => reply.TrySetResult(result));
+        if (!LosesReplies) scheduler.Schedule(ReplyDelay + ExtraReplyDelay(command), () => reply.TrySetResult(result));
     }
 }

@@ -75,5 +75,5 @@ internal static class StarvedHolder
     }
 
     private static TimeSpan? GetValidity(IHost host) =>
-        host.Services.GetRequiredKeyedService<LeaseKeeper>("locks").Schedule.Leases.Values.SingleOrDefault()?.ValidUntil.SinceStart;
+        (host.Services.GetRequiredKeyedService<LeaseKeeper>("locks").Schedule.Lease.Case as LocalLease)?.ValidUntil.SinceStart;
 }

@@ -48,8 +48,8 @@ public sealed class CheckerTests
         AssertBreaks(RuleKind.Safety, "never", swarm => swarm.WithCounter().Always("never", () => false, () => throw new IOException()));
 
     [Fact]
-    public void Restart_does_not_hide_leader_work_that_always_fails() =>
-        AssertBreaks(RuleKind.Monitoring, "nothing is reported when nothing is wrong", swarm =>
+    public void Leader_work_that_always_fails_keeps_its_alarm() =>
+        AssertBreaks(RuleKind.Monitoring, "the remedy for LeaderWorkFailing works", swarm =>
             swarm.WithCounter(register: raft => raft.AddLeaderService<FailingLeader>()).AllowErrors(nameof(IOException)));
 
     [Fact]

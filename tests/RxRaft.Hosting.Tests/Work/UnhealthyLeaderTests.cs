@@ -16,100 +16,94 @@ public sealed class UnhealthyLeaderTests : IDisposable
     private SimulatedCluster cluster = null!;
     private NodeId? working;
 
+    /// <summary>What unhealthy work does before it throws.</summary>
+    private Func<TimeProvider, CancellationToken, Task> fail = (_, _) => Task.CompletedTask;
+
     private int HandOverCount => Enumerable.Range(1, starts.Count - 1).Count(next => starts[next] != starts[next - 1]);
 
     public void Dispose() => cluster.Dispose();
 
     [Theory]
-    [InlineData(1), InlineData(2)]
-    public void Work_reaches_a_healthy_voter_after_15_seconds_for_each_unhealthy_one(int unhealthyCount)
+    [InlineData(0, 40), InlineData(100, 310)]
+    public void Work_that_fails_keeps_its_leader_and_its_alarm(int secondsPerFailure, int alarmAfter)
     {
-        Start();
-        unhealthy.UnionWith(cluster.Nodes.OrderBy(node => node != working).Take(unhealthyCount));
+        fail = (time, stop) => Task.Delay(TimeSpan.FromSeconds(secondsPerFailure), time, stop);
+        var leader = Start();
+        unhealthy.UnionWith(cluster.Nodes);
+        Advance(alarmAfter);
 
-        Advance(2 + 15.5 * unhealthyCount);
+        Assert.False(cluster.TryRunUntil(_ => !HasAlarm(leader, AlarmKind.LeaderWorkFailing), TimeSpan.FromSeconds(400)));
+        Assert.Equal(0, HandOverCount);
+    }
+
+    [Fact]
+    public void Alarm_ends_when_an_operator_has_moved_the_work_to_a_healthy_voter()
+    {
+        var leader = Start();
+        unhealthy.Add(leader);
+        Advance(40);
+
+        cluster.Await(cluster.Invoke(leader, services => services.GetRequiredService<RaftOperations>().TransferLeadershipAsync()));
+        Advance(2);
 
         Assert.Equal(cluster.Leader.Single(), working);
         Assert.Empty(cluster.Nodes.SelectMany(node => cluster[node].Status.Alarms));
     }
 
     [Fact]
-    public void Work_that_fails_everywhere_is_tried_at_each_voter_once_and_the_last_keeps_the_alarm()
+    public void Work_that_never_returns_after_its_progress_timeout_leaves_the_leader()
     {
-        Start();
-        unhealthy.UnionWith(cluster.Nodes);
+        fail = (_, _) => new TaskCompletionSource().Task;
+        var leader = Start(progressTimeout: TimeSpan.FromSeconds(5));
+        unhealthy.Add(leader);
 
-        Advance(590);
+        Advance(18);
 
-        Assert.Equal(2, HandOverCount);
-        Assert.Equal(AlarmKind.LeaderWorkStuck, Assert.Single(cluster[cluster.Leader.Single()].Status.Alarms).Kind);
+        Assert.Equal((1, cluster.Leader.Single()), (HandOverCount, working));
+        Assert.True(HasAlarm(leader, AlarmKind.LeaderWorkStuck));
     }
 
     [Fact]
-    public void Voter_that_has_recovered_gets_another_try_after_ten_minutes()
+    public void Work_that_returns_late_everywhere_does_not_move_the_leadership_in_circles()
     {
-        var first = Start();
+        fail = (time, _) => Task.Delay(TimeSpan.FromSeconds(25), time, CancellationToken.None);
+        Start(progressTimeout: TimeSpan.FromSeconds(5));
         unhealthy.UnionWith(cluster.Nodes);
-        Advance(60);
 
-        unhealthy.Remove(first);
-        Advance(560);
+        Advance(1_300);
 
-        Assert.Equal(first, working);
+        Assert.InRange(HandOverCount, 1, 3);
     }
 
-    [Fact]
-    public void Outage_that_has_ended_does_not_keep_the_work_at_a_leader_that_becomes_unhealthy_later()
-    {
-        Start();
-        unhealthy.UnionWith(cluster.Nodes);
-        Advance(60);
-        unhealthy.Clear();
-        Advance(130);
-
-        unhealthy.Add(cluster.Leader.Single());
-        Advance(17);
-
-        Assert.Equal(cluster.Leader.Single(), working);
-    }
-
-    [Fact]
-    public void Priority_does_not_bring_the_work_back_to_the_unhealthy_voter()
-    {
-        var preferred = Start(node => node.Value == 1 ? 2 : 1);
-        unhealthy.Add(preferred);
-        starts.Clear();
-
-        Advance(590);
-
-        Assert.Equal((1UL, 1), (preferred.Value, HandOverCount));
-        Assert.NotNull(working);
-    }
+    private bool HasAlarm(NodeId node, AlarmKind kind) => cluster[node].Status.Alarms.Any(alarm => alarm.Kind == kind);
 
     /// <returns>The leader.</returns>
-    private NodeId Start(Func<NodeId, int>? getPriority = null)
+    private NodeId Start(TimeSpan? progressTimeout = null)
     {
         cluster = new(SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithServices(Add, failOnExceptions: false), new TestScheduler());
         cluster.Start();
-        Advance(getPriority is null ? 5 : 60);
+        Advance(5);
         return cluster.Leader.Single();
 
         void Add(NodeId node, IServiceCollection services) => services
-            .AddScoped(provider => new Service(stop => WorkAsync(node, provider.GetRequiredService<TimeProvider>(), stop)))
-            .AddRaft(raft => raft.Protocol = raft.Protocol with { LeaderPriority = getPriority?.Invoke(node) ?? 1 })
-            .AddLeaderService<Service>();
+            .AddScoped(provider => new Service(stop => WorkAsync(node, provider, stop)))
+            .AddRaft(_ => { })
+            .AddLeaderService<Service>(progressTimeout);
     }
 
-    private async Task WorkAsync(NodeId node, TimeProvider time, CancellationToken stop)
+    private async Task WorkAsync(NodeId node, IServiceProvider services, CancellationToken stop)
     {
+        var time = services.GetRequiredService<TimeProvider>();
         starts.Add(node);
         while (!unhealthy.Contains(node))
         {
             working = node;
+            services.GetRequiredService<WorkContext>().ReportProgress();
             await Task.Delay(TimeSpan.FromSeconds(1), time, stop);
         }
 
         working = null;
+        await fail(time, stop);
         throw new TimeoutException();
     }
 

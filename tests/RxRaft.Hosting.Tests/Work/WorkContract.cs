@@ -15,13 +15,14 @@ namespace RxRaft.Hosting.Work;
 public sealed class RunWhileLeaderTests : TaskContract
 {
     protected override Task RunAsync(IServiceProvider services, CancellationToken end) =>
-        services.GetRequiredService<RaftNode>().RunWhileLeaderAsync((_, stop) => WorkAsync(services, stop), end);
+        services.GetRequiredService<RaftNode>().RunWhileLeaderAsync(
+            (_, context, stop) => WorkAsync(services, context.ReportProgress, stop), ProgressTimeout, end);
 }
 
 public sealed class RunWhileOwnerTests : TaskContract
 {
     protected override Task RunAsync(IServiceProvider services, CancellationToken end) =>
-        Join(services).RunWhileOwnerAsync((_, stop) => WorkAsync(services, stop), end);
+        Join(services).RunWhileOwnerAsync((_, context, stop) => WorkAsync(services, context.ReportProgress, stop), end);
 }
 
 public sealed class LeaderServiceTests : TaskContract
@@ -39,14 +40,17 @@ public sealed class LeaderServiceTests : TaskContract
     }
 
     protected override void Register(RaftBuilder raft) =>
-        raft.AddLeaderService<Service>().Services.AddScoped(services => new Service(stop => WorkAsync(services, stop)));
+        raft.AddLeaderService<Service>(ProgressTimeout).Services.AddScoped(CreateService);
 
     protected override Task RunAsync(IServiceProvider services, CancellationToken end) => Task.CompletedTask;
+}
 
-    private sealed class Service(Func<CancellationToken, Task> work) : ILeaderService
-    {
-        public Task ExecuteAsync(long fencingToken, CancellationToken leadershipLost) => work(leadershipLost);
-    }
+public sealed class SingletonServiceTests : TaskContract
+{
+    protected override void Register(RaftBuilder raft) =>
+        raft.AddSingletonService<Service>("s", work => work.ProgressTimeout = ProgressTimeout).Services.AddScoped(CreateService);
+
+    protected override Task RunAsync(IServiceProvider services, CancellationToken end) => Task.CompletedTask;
 }
 
 public sealed class WhileLeaderTests : WorkContract
@@ -81,6 +85,33 @@ public abstract class TaskContract : WorkContract
         Advance(6);
         Assert.Equal((2, "", HealthStatus.Healthy), (Starts.Count, Alarms, Check("raft-live")));
     }
+
+    [Fact]
+    public void Progress_timeout_restarts_only_work_that_has_stopped_reporting()
+    {
+        ProgressTimeout = TimeSpan.FromSeconds(20);
+        Start(_ => null);
+        for (var round = 0; round < 4; round++)
+        {
+            Advance(19);
+            ReportProgress();
+        }
+
+        Assert.Single(Starts);
+        Advance(20 + 1 + 20 + 2 + 20 + 4.5);
+        Assert.Equal(4, Starts.Count);
+        Assert.Contains("with a progress timeout", Alarms, StringComparison.Ordinal);
+    }
+
+    protected Service CreateService(IServiceProvider services) =>
+        new(stop => WorkAsync(services, services.GetRequiredService<WorkContext>().ReportProgress, stop));
+
+    protected sealed class Service(Func<CancellationToken, Task> work) : ILeaderService, ISingletonService
+    {
+        Task ILeaderService.ExecuteAsync(long fencingToken, CancellationToken leadershipLost) => work(leadershipLost);
+
+        Task ISingletonService.ExecuteAsync(long fencingToken, CancellationToken cancellationToken) => work(cancellationToken);
+    }
 }
 
 /// <summary>The rules that hold for all work under a lease. One node runs it, as the leader or on the only partition.</summary>
@@ -88,7 +119,8 @@ public abstract class WorkContract : IDisposable
 {
     protected static readonly NodeId Node = new(1);
 
-    private readonly List<SimulationEvent.Logged> errors = [];
+    private readonly List<SimulationEvent.Logged> lines = [];
+    private Action reportProgress = () => { };
     private Func<TimeProvider, Task?> behave = _ => null;
     private SimulatedCluster? cluster;
     private int running;
@@ -99,6 +131,10 @@ public abstract class WorkContract : IDisposable
     protected List<TimeSpan> Starts { get; } = [];
 
     protected string Alarms => string.Concat(Cluster[Node].Status.Alarms.Select(alarm => alarm.Message));
+
+    protected TimeSpan? ProgressTimeout { get; set; }
+
+    private IEnumerable<SimulationEvent.Logged> Errors => lines.Where(line => line.Level == "Error");
 
     public void Dispose()
     {
@@ -114,7 +150,7 @@ public abstract class WorkContract : IDisposable
         Advance(36);
 
         Assert.Equal([0, 1, 3, 7, 15, 25, 35], Starts.Select(start => Math.Round((start - Starts[0]).TotalSeconds)));
-        Assert.Equal(7, errors.Count(error => error.Exception is FormatException));
+        Assert.Equal(7, Errors.Count(error => error.Exception is FormatException));
         Assert.True(Cluster.IsRunning(Node));
     }
 
@@ -129,27 +165,55 @@ public abstract class WorkContract : IDisposable
     }
 
     [Theory]
-    [InlineData(0), InlineData(30)]
-    public void Work_that_keeps_failing_raises_an_alarm_until_it_has_run_for_a_while(int secondsPerRun)
+    [InlineData(0, false), InlineData(100, false), InlineData(0, true)]
+    public void Work_that_keeps_failing_has_an_alarm_until_it_makes_progress(int secondsPerRun, bool reportsProgress)
     {
         var isBroken = true;
-        Start(time => isBroken ? FailAsync(time) : null);
+        Start(time => isBroken ? FailAfterAsync(secondsPerRun, time) : null);
 
-        Advance(9);
+        Advance(34);
         Assert.Equal("", Alarms);
-        Advance(45 + 3 * secondsPerRun);
+        Advance(5 + 3 * secondsPerRun);
         Assert.Contains("keeps failing", Alarms, StringComparison.Ordinal);
         Assert.Equal((HealthStatus.Degraded, HealthStatus.Healthy), (Check("raft-ready"), Check("raft-live")));
 
         isBroken = false;
-        Advance(26 + 2 * secondsPerRun);
+        var earlierStarts = Starts.Count;
+        Cluster.RunUntil(_ => Starts.Count > earlierStarts, TimeSpan.FromSeconds(11 + secondsPerRun));
+        Advance(reportsProgress ? 1 : 179);
+        Assert.NotEqual("", Alarms);
+        if (reportsProgress) ReportProgress();
+        Advance(4);
         Assert.Equal(("", 1), (Alarms, running));
+    }
 
-        async Task FailAsync(TimeProvider time)
+    /// <remarks>As when a proxy ends its connection each minute.</remarks>
+    [Fact]
+    public void Work_that_makes_progress_between_its_failures_is_healthy()
+    {
+        Start(async time =>
         {
-            await Task.Delay(TimeSpan.FromSeconds(secondsPerRun), time);
-            throw new TimeoutException();
-        }
+            await Task.Delay(TimeSpan.FromSeconds(1), time);
+            reportProgress();
+            await FailAfterAsync(59, time);
+        });
+
+        Assert.False(Cluster.TryRunUntil(_ => Alarms != "", TimeSpan.FromMinutes(6)));
+        Assert.Equal([0, 61, 122, 183, 244, 305], Starts.Select(start => Math.Round((start - Starts[0]).TotalSeconds)));
+    }
+
+    [Fact]
+    public void Log_says_where_work_starts_and_why_it_ends()
+    {
+        Start(_ => null);
+
+        LoseAndRegainLease();
+
+        Assert.Collection(
+            lines.Select(line => line.Message).Where(line => line.StartsWith("The work of", StringComparison.Ordinal)),
+            line => Assert.Matches(@"starts in this process with the token \d+, because (this node leads|the cluster has assigned)", line),
+            line => Assert.Matches("has ended in this process, because this (node|process) has lost (its|the leader's) lease", line),
+            line => Assert.Contains("starts in this process", line, StringComparison.Ordinal));
     }
 
     [Fact]
@@ -170,7 +234,7 @@ public abstract class WorkContract : IDisposable
         LoseAndRegainLease();
 
         Assert.Equal((2, 1), (Starts.Count, running));
-        Assert.Empty(errors);
+        Assert.Empty(Errors);
     }
 
     [Fact]
@@ -185,15 +249,19 @@ public abstract class WorkContract : IDisposable
         Assert.Equal((false, 5), (Cluster.IsRunning(Node), Starts.Count));
     }
 
-    protected static WorkerGroup Join(IServiceProvider services) => services.GetRequiredService<RaftWorkers>().Join("g", partitions: 1);
+    protected WorkerGroup Join(IServiceProvider services) =>
+        services.GetRequiredService<RaftWorkers>().Join("g", partitions: 1, configure: work => work.ProgressTimeout = ProgressTimeout);
+
+    protected void ReportProgress() => Cluster.Invoke(Node, _ => reportProgress());
 
     protected virtual void Register(RaftBuilder raft) { }
 
     /// <summary>Runs the work from a hosted service.</summary>
     protected abstract Task RunAsync(IServiceProvider services, CancellationToken end);
 
-    protected async Task WorkAsync(IServiceProvider services, CancellationToken stop)
+    protected async Task WorkAsync(IServiceProvider services, Action report, CancellationToken stop)
     {
+        reportProgress = report;
         var time = services.GetRequiredService<TimeProvider>();
         Starts.Add(Cluster.Now);
         running++;
@@ -207,15 +275,16 @@ public abstract class WorkContract : IDisposable
         }
     }
 
-    protected IObservable<Unit> Observe(IServiceProvider services) =>
-        Observable.FromAsync(stop => WorkAsync(services, stop), Scheduler.Immediate);
+    protected IObservable<Unit> Observe(IServiceProvider services) => Observable.Create<Unit>(observer => Observable
+        .FromAsync(stop => WorkAsync(services, () => observer.OnNext(Unit.Default), stop), Scheduler.Immediate)
+        .Subscribe(_ => { }, observer.OnError, observer.OnCompleted));
 
     /// <param name="run">Returns what a run does; null to work until it is cancelled.</param>
     protected void Start(Func<TimeProvider, Task?> run)
     {
         behave = run;
         cluster = new(SimulatedClusterOptions.Create(nodes: 1, seed: 1).WithServices(Add, failOnExceptions: false), new TestScheduler());
-        cluster.Events.OfType<SimulationEvent.Logged>().Where(line => line.Level == "Error").Subscribe(errors.Add);
+        cluster.Events.OfType<SimulationEvent.Logged>().Subscribe(lines.Add);
         Assert.True(cluster.Start().TryRunUntil(_ => Starts.Count > 0, TimeSpan.FromSeconds(10)));
 
         void Add(NodeId node, IServiceCollection services)
@@ -236,6 +305,12 @@ public abstract class WorkContract : IDisposable
 
     protected HealthStatus Check(string name) => Cluster
         .Await(Cluster.Invoke(Node, services => services.GetRequiredService<HealthCheckService>().CheckHealthAsync())).Entries[name].Status;
+
+    private static async Task FailAfterAsync(int seconds, TimeProvider time)
+    {
+        await Task.Delay(TimeSpan.FromSeconds(seconds), time);
+        throw new TimeoutException();
+    }
 
     private sealed class Job(Func<CancellationToken, Task> run) : BackgroundService
     {

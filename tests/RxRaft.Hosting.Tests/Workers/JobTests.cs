@@ -111,13 +111,13 @@ public sealed class JobTests : IDisposable
     }
 
     [Fact]
-    public void Job_that_keeps_failing_moves()
+    public void Job_moves_after_its_third_failure()
     {
         work = (process, _, _) => process == starts[0].Process ? throw new TimeoutException() : Task.CompletedTask;
         AddReplicas("a", "b");
         Skip(hours: 3, seconds: 60);
 
-        Assert.Equal("1.3#1, 1.3#2, 1.3#3, 1.3#4, 1.3#5, 1.3#6", Runs);
+        Assert.Equal("1.3#1, 1.3#2, 1.3#3, 1.3#4", Runs);
         Assert.NotEqual(starts[0].Process, starts[^1].Process);
     }
 
@@ -128,11 +128,11 @@ public sealed class JobTests : IDisposable
         {
             if (process != starts[0].Process) return;
 
-            await Task.Delay(TimeSpan.FromSeconds(110 + 15 * starts.Count), time, stop);
+            await Task.Delay(TimeSpan.FromSeconds(200 + 15 * starts.Count), time, stop);
             throw new TimeoutException();
         };
         AddReplicas("a", "b");
-        Skip(hours: 3, seconds: 460);
+        Skip(hours: 3, seconds: 720);
 
         Assert.Equal("aaab", string.Concat(starts.Select(start => start.Process)));
     }
@@ -260,16 +260,20 @@ public sealed class JobTests : IDisposable
     {
         AddReplicas("a");
         Add("stranger", raft => raft.AddWorkers());
-        var (id, member) = Cluster[fleet.Leader].GetPart(WorkersPart.Instance).LatestState.State.Groups["job:report"].Members.Single();
-        var (key, renew) = (new MemberKey("job:report", id), new LeaseCommand.Renew(member.Lease.Holder, default, 0));
+        var table = Cluster[fleet.Leader].GetPart(WorkersPart.Instance).LatestState.State;
+        var (id, member) = table.Groups["job:report"].Members.Single();
+        var (key, lease) = (new MemberKey("job:report", id), table.GetLease(member));
+        var owner = new JobOwner(key, lease.Holder, table.Groups[key.Group].Records[0].Assignment!.Token);
+        var renew = new LeaseCommand.Renew(lease, KnownToken: 0, Released: default, SeenToken: 0);
         WorkerCommand[] commands =
         [
-            new WorkerCommand.Leave(key), new WorkerCommand.Report(key, 99, HasWork: false, default), new WorkerCommand.Drain(0),
-            new WorkerCommand.Join(key, "", 1, member.Lease with { Number = 9 }, TimeSpan.FromSeconds(1), 0),
-            new WorkerCommand.ForLeases(new LeaseCommand.Revoke(member.Lease)), new WorkerCommand.ForLeases(renew),
-            new WorkerCommand.PlanJob(new(key, member.Token), "", default), new WorkerCommand.ForgetJob(key.Group),
-            new WorkerCommand.StartJob(new(key, member.Token), default, default),
-            new WorkerCommand.CompleteJob(new(key, member.Token), default, default),
+            new WorkerCommand.Report(lease, Sequence: 99, Node: 0, default, default), new WorkerCommand.Drain(0),
+            new WorkerCommand.ForLeases(new LeaseCommand.Open(lease with { Number = 9 }, TimeSpan.FromSeconds(1), "", 0)),
+            new WorkerCommand.ForLeases(new LeaseCommand.Close(lease)),
+            new WorkerCommand.ForLeases(new LeaseCommand.Release(lease, default)),
+            new WorkerCommand.ForLeases(new LeaseCommand.Revoke(lease)), new WorkerCommand.ForLeases(renew),
+            new WorkerCommand.PlanJob(owner, "", default), new WorkerCommand.ForgetJob(key.Group),
+            new WorkerCommand.StartJob(owner, default, default), new WorkerCommand.CompleteJob(owner, default, default),
         ];
 
         foreach (var command in commands)
@@ -280,7 +284,8 @@ public sealed class JobTests : IDisposable
 
         T Call<T>(Func<RaftClient<WorkerTable, WorkerCommand, WorkerResult>, Task<T>> request) =>
             Cluster.Await(Cluster.Invoke(clients["stranger"], services =>
-                request((RaftClient<WorkerTable, WorkerCommand, WorkerResult>)services.GetRequiredService<RaftWorkers>().Services.Client)));
+                request((RaftClient<WorkerTable, WorkerCommand, WorkerResult>)
+                    services.GetRequiredService<IRaftClient<WorkerTable, WorkerCommand, WorkerResult>>())));
     }
 
     private void AddReplicas(params string[] names)

@@ -21,19 +21,19 @@ public sealed class UnhealthyWorkerTests : IDisposable
     {
         var unhealthy = StartWithUnhealthyMember();
 
-        fleet.Advance(16);
+        fleet.Advance(7);
         Assert.Equal("a6 b6", fleet.Shares);
 
-        fleet.Advance(15);
-        Assert.Contains("gets fewer partitions", fleet.GetHealth(unhealthy).Description, StringComparison.Ordinal);
+        fleet.Advance(40);
+        Assert.Contains("gets no further partitions", fleet.GetHealth(unhealthy).Description, StringComparison.Ordinal);
         Assert.Equal("", fleet.Alarm);
     }
 
     [Fact]
-    public void Member_that_stays_unhealthy_costs_one_partition_a_restart_ever_more_rarely()
+    public void Member_that_stays_unhealthy_costs_one_partition_a_restart_each_minute()
     {
         StartWithUnhealthyMember();
-        fleet.Advance(400);
+        fleet.Advance(100);
         fleet.Starts.Clear();
 
         Assert.InRange(fleet.CountFewestServed(seconds: 200), 11, 12);
@@ -42,17 +42,68 @@ public sealed class UnhealthyWorkerTests : IDisposable
         Assert.Equal(2 * fleet.Starts.Count(run => run.Worker == "c"), fleet.Starts.Count);
     }
 
-    [Fact]
-    public void Member_that_has_recovered_gets_its_share_back()
+    [Theory]
+    [InlineData(true, 35), InlineData(false, 215)]
+    public void Member_that_has_recovered_gets_its_share_back_when_its_probe_makes_progress(bool reportsProgress, int seconds)
     {
+        fleet.ReportsProgress = reportsProgress;
         var unhealthy = StartWithUnhealthyMember();
-        fleet.Advance(60);
+        fleet.Advance(reportsProgress ? 30 : 215);
 
         fleet.Behave = _ => null;
-        fleet.Advance(31);
+        fleet.Advance(seconds);
 
         Assert.Equal(("a4 b4 c4", HealthStatus.Healthy), (fleet.Shares, fleet.GetHealth(unhealthy).Status));
         Assert.Empty(fleet.Overlaps);
+    }
+
+    [Fact]
+    public void Probes_raise_no_alarm_for_work_that_reports_nothing_and_runs_well_at_its_owner()
+    {
+        fleet.ReportsProgress = false;
+        fleet.Behave = run => run.Worker == "a" ? null : throw new IOException();
+        fleet.Add("a", partitions: 2);
+        fleet.Add("b", partitions: 2);
+        fleet.Advance(240);
+
+        for (var sample = 0; sample < 60; sample++, fleet.Advance(10)) Assert.Equal("", fleet.Alarm);
+    }
+
+    [Fact]
+    public void Quarantine_of_a_member_that_has_its_share_ends_without_a_probe()
+    {
+        fleet.Behave = run => run.Worker == "a" ? throw new IOException() : null;
+        fleet.Add("a", partitions: 1);
+        fleet.Add("b", partitions: 1);
+
+        fleet.Advance(30);
+        Assert.Contains("quarantined after IOException", GetCells());
+        fleet.Advance(40);
+        Assert.Equal(2, GetCells().Count(cell => cell == "ready"));
+
+        IEnumerable<string> GetCells() => fleet.Operate(operations => operations.DescribePartsAsync(maxRows: 10, default))
+            .SelectMany(table => table.Rows).SelectMany(row => row);
+    }
+
+    [Fact]
+    public void Failures_of_work_that_was_cancelled_do_not_count_against_the_other_work_of_its_member()
+    {
+        using var cancel = new System.Threading.CancellationTokenSource();
+        var client = fleet.Cluster.AddClient("a", services => services.AddRaftClient(_ => { }).AddWorkers());
+        fleet.Advance(1);
+        fleet.Cluster.Invoke(client, services =>
+        {
+            var group = services.GetRequiredService<RaftWorkers>().Join("jobs", partitions: 2);
+            _ = group.RunWhileOwnerAsync((_, stop) => new TaskCompletionSource().Task.WaitAsync(stop));
+            _ = group.RunWhileOwnerAsync((_, _) => throw new IOException(), cancel.Token);
+        });
+        fleet.Advance(40);
+        Assert.NotEqual("", fleet.Alarm);
+
+        fleet.Cluster.Invoke(client, _ => cancel.Cancel());
+        fleet.Advance(3);
+
+        Assert.Equal("", fleet.Alarm);
     }
 
     [Fact]
@@ -61,7 +112,7 @@ public sealed class UnhealthyWorkerTests : IDisposable
         fleet.Behave = run => run.Worker == "e" ? null : throw new IOException();
         foreach (var name in "abcde") fleet.Add($"{name}", partitions: 1);
 
-        fleet.Advance(5 * 16);      // the first owner may get it once more
+        fleet.Advance(5 + 3 + 4 + 8 + 2 * 10);
 
         Assert.Equal("e1", fleet.Shares);
     }
@@ -97,13 +148,13 @@ public sealed class UnhealthyWorkerTests : IDisposable
 
     [Theory]
     [InlineData(0), InlineData(2), InlineData(4)]
-    public void Alarm_follows_45_to_48_seconds_after_the_first_of_quick_failures(int delay)
+    public void Alarm_follows_35_to_38_seconds_after_the_first_of_quick_failures(int delay)
     {
         fleet.Advance(delay);
         fleet.Behave = _ => throw new IOException();
         fleet.Add("a", partitions: 1);
 
-        fleet.Advance(44);
+        fleet.Advance(33.9);
         Assert.Equal("", fleet.Alarm);
 
         fleet.Advance(4);
@@ -111,14 +162,18 @@ public sealed class UnhealthyWorkerTests : IDisposable
     }
 
     [Fact]
-    public void Partition_that_moves_after_rare_errors_raises_no_alarm_while_it_runs()
+    public void Failing_since_survives_a_move_and_ends_only_with_progress()
     {
         fleet.Behave = run => run is { Worker: "a", Partition: 0 } ? FailLaterAsync(run.Time) : null;
+        fleet.ReportsProgress = false;
         fleet.Add("a");
         fleet.Add("b");
 
-        Assert.False(fleet.Cluster.TryRunUntil(_ => fleet.Alarm != "", TimeSpan.FromSeconds(290)));
+        fleet.Advance(200);
+        Assert.Matches(@"0 \(the work keeps failing since .* 00:01:0\dZ, last with IOException", fleet.Alarm);
+        fleet.Advance(175);
 
+        Assert.Equal("", fleet.Alarm);
         Assert.Contains(fleet.Running, run => run is { Worker: "b", Partition: 0 });
         static async Task FailLaterAsync(TimeProvider time)
         {
@@ -150,7 +205,7 @@ public sealed class UnhealthyWorkerTests : IDisposable
 
     [Theory]
     [InlineData(12), InlineData(13), InlineData(14)]
-    public void Partition_that_fails_everywhere_disturbs_no_other_and_raises_the_alarm(int partitions)
+    public void Partition_that_fails_everywhere_moves_at_most_one_other_and_raises_the_alarm(int partitions)
     {
         fleet.Behave = run => run.Partition == 5 ? throw new FormatException() : null;
         foreach (var name in "abc") fleet.Add($"{name}", partitions);
@@ -158,14 +213,14 @@ public sealed class UnhealthyWorkerTests : IDisposable
 
         fleet.Advance(100);
 
-        Assert.All(fleet.Starts, run => Assert.Equal(5, run.Partition));
+        Assert.InRange(fleet.Starts.Count(run => run.Partition != 5), 0, partitions == 12 ? 0 : 1);
         Assert.Equal(partitions - 1, fleet.Running.Count);
         Assert.StartsWith("In the group 'jobs', these partitions are not served: 5 (the work keeps failing", fleet.Alarm);
     }
 
     [Theory]
     [InlineData(10), InlineData(20), InlineData(100)]
-    public void All_work_continues_after_an_outage_of_its_store(int seconds)
+    public void All_work_continues_in_its_place_after_an_outage_of_its_store(int seconds)
     {
         var failure = new TaskCompletionSource();
         fleet.Behave = _ => failure.Task;
@@ -174,12 +229,9 @@ public sealed class UnhealthyWorkerTests : IDisposable
         fleet.Advance(seconds);
 
         fleet.Behave = _ => null;
-        fleet.Advance(11);
-        Assert.Equal(12, fleet.Running.Count);
+        fleet.Advance(13);
 
-        fleet.Advance(11);
         Assert.All(workers, worker => Assert.Equal(HealthStatus.Healthy, fleet.GetHealth(worker).Status));
-        fleet.Advance(34);
         Assert.Equal(("a4 b4 c4", ""), (fleet.Shares, fleet.Alarm));
     }
 

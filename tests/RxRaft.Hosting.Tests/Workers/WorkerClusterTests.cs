@@ -31,36 +31,47 @@ public sealed class WorkerClusterTests
     {
         using var test = new PartCluster(WorkerTests.AddNode, checksQueryKeys: false);
         var client = test.Cluster.AddClient("a", WorkerTests.AddClient);
-        test.Use(client, (IRaftClient<WorkerTable, WorkerCommand, WorkerResult> own) => own.Observe(WorkersPart.Members, "g").Subscribe());
-        test.Use(client, (RaftWorkers workers) => workers.Join("g"));
+        var workers = test.Use(client, (IRaftClient<WorkerTable, WorkerCommand, WorkerResult> own) => own);
+        test.Use(client, (RaftWorkers own) => own.Join("g").Members.Subscribe());
         test.Advance(0.8);
-        var (readsBefore, indexBefore) = (CountReads(), Read(test).Index);
+        var (readsBefore, lease) = (CountReads(), Read(test).State.Leases.Entries.Single());
 
-        test.Advance(4);
+        var renewal = new WorkerCommand.ForLeases(new LeaseCommand.Renew(lease.Key, lease.Value.LastToken, default, SeenToken: 0));
+        test.Call(client, (RaftWorkers _) => workers.ProposeAsync(renewal));
+        test.Advance(0.5);
 
-        Assert.True(readsBefore > 0 && Read(test).Index > indexBefore);
+        Assert.True(readsBefore > 0 && Read(test).State.Leases.Entries[lease.Key].Version > lease.Value.Version);
         Assert.Equal(readsBefore, CountReads());
 
         long CountReads() => test.Cluster[test.Leader].Machines.GetQueryCounters().Sum(query => query.Counters.Evaluations);
     }
 
-    /// <remarks>etcd #9395.</remarks>
     [Fact]
-    public void Join_and_renewals_do_not_wake_a_member_that_they_leave_as_it_is()
+    public void Join_wakes_only_the_processes_whose_partitions_change()
+    {
+        using var test = new PartCluster(WorkerTests.AddNode);
+        foreach (var name in "abc") AddWorker(test, $"{name}");
+        var before = Read(test).State;
+
+        AddWorker(test, "d");
+
+        Assert.Equal(2, WorkersPart.Assignments.Rules.OfType<ChangeRule.OfStates>().Single().GetKeys(before, Read(test).State).Count());
+    }
+
+    [Fact]
+    public void Process_announces_all_its_members_in_one_command_under_one_lease()
     {
         using var test = new PartCluster(WorkerTests.AddNode);
         var client = test.Cluster.AddClient("a", WorkerTests.AddClient);
-        test.Use(client, (RaftWorkers workers) => workers.Join("g"));
+
+        test.Use(client, (RaftWorkers workers) => Enumerable.Range(0, 300).Select(number => workers.Join($"g{number}")).ToList());
         test.Advance(1);
-        var before = Read(test).State;
 
-        var second = test.Use(client, (RaftWorkers workers) => workers.Join("g"));
-        test.Advance(4);
-
-        var keys = WorkersPart.Assignments.Rules.OfType<ChangeRule.OfStates>().Single().GetKeys(before, Read(test).State);
-        Assert.Equal(new MemberKey("g", second.Self.Id), Assert.Single(keys).Value);
+        var table = Read(test).State;
+        Assert.Equal((300, 1, 1), (table.Groups.Count, table.Leases.Entries.Count, table.Processes.Values.Single().Sequence));
     }
 
+    /// <remarks>etcd #9395.</remarks>
     [Fact]
     public void Repeated_elections_do_not_keep_a_dead_member()
     {
@@ -131,7 +142,7 @@ public sealed class WorkerClusterTests
     public void Member_that_is_refused_says_so_and_joins_when_there_is_room()
     {
         var part = new RaftPart<WorkerTable, WorkerCommand, WorkerResult>(
-            "workers", new WorkerStateMachine(maxMembers: 1), WorkersPart.Instance.Queries);
+            "workers", new WorkerStateMachine(new(MembersPerGroup: 1)), WorkersPart.Instance.Queries);
         using var test = new PartCluster(services => services.AddRaft(_ => { }).AddLeasePart(part));
         var (first, second) = (AddWorker(test, "a"), AddWorker(test, "b"));
 

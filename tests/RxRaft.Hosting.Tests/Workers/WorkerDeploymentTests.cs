@@ -64,6 +64,21 @@ public sealed class WorkerDeploymentTests
     }
 
     [Fact]
+    public void Work_that_always_needs_long_to_stop_gets_the_new_number_at_the_second_attempt()
+    {
+        using var fleet = new WorkerFleet();
+        fleet.Behave = run => run is { Worker: "a", Time: var time } ? Task.Delay(TimeSpan.FromSeconds(25 + run.Partition), time) : null;
+        fleet.RepeatsBehavior = true;
+        fleet.Add("a");
+        fleet.Add("x", partitions: 6);
+        fleet.Add("y", partitions: 6);
+
+        fleet.Advance(150);
+
+        Assert.Equal(("x3 y3", 0), (fleet.Shares, fleet.Overlaps.Count));
+    }
+
+    [Fact]
     public void Canary_in_a_crash_loop_does_not_change_the_number()
     {
         using var fleet = new WorkerFleet();

@@ -34,6 +34,12 @@ internal sealed class WorkerFleet : IDisposable
     /// <summary>Returns what a run does; null to work until it is cancelled.</summary>
     public Func<Run, Task?> Behave { get; set; } = _ => null;
 
+    /// <summary>Whether work that runs until it is cancelled reports progress at its start.</summary>
+    public bool ReportsProgress { get; set; } = true;
+
+    /// <summary>Whether a run calls <see cref="Behave"/> again when that has completed, until it is cancelled.</summary>
+    public bool RepeatsBehavior { get; set; }
+
     public List<Run> Running { get; } = [];
 
     public List<Run> Starts { get; } = [];
@@ -99,11 +105,12 @@ internal sealed class WorkerFleet : IDisposable
         services.AddSingleton<IHostedService>(provider => new Job(stopping => provider.GetRequiredService<RaftWorkers>()
             .Join(group, partitions)
             .RunWhileOwnerAsync(
-                (owned, stop) => WorkAsync(new(worker, group, owned.Number, partitions, GetTime(provider)), stop), stopping)));
+                (owned, context, stop) => WorkAsync(new(worker, group, owned.Number, partitions, GetTime(provider)), context, stop),
+                stopping)));
 
     private static TimeProvider GetTime(IServiceProvider services) => services.GetRequiredService<TimeProvider>();
 
-    private async Task WorkAsync(Run run, CancellationToken stop)
+    private async Task WorkAsync(Run run, WorkContext context, CancellationToken stop)
     {
         var time = run.Time;
         var others = Running.Where(other => other.Group == run.Group);
@@ -112,7 +119,10 @@ internal sealed class WorkerFleet : IDisposable
         Running.Add(run);
         try
         {
-            await (Behave(run) ?? Task.Delay(Timeout.InfiniteTimeSpan, time, stop));
+            var behavior = Behave(run);
+            if (behavior is null && ReportsProgress) context.ReportProgress();
+            await (behavior ?? Task.Delay(Timeout.InfiniteTimeSpan, time, stop));
+            while (RepeatsBehavior && !stop.IsCancellationRequested) await Behave(run)!;
         }
         finally
         {

@@ -145,15 +145,16 @@ public abstract class WorkerTests : IDisposable
     }
 
     [Fact]
-    public void Partition_whose_task_waits_for_its_restart_is_handed_over_at_once()
+    public void Partition_that_moves_during_its_backoff_starts_at_the_end_of_that()
     {
         var group = Join(process);
         Invoke(() => group.RunWhileOwnerAsync((_, _) => throw new FormatException()));
-        test.Advance(8);
+        test.Advance(2);
 
         Run(other, Join(other));
 
-        Expect("bb");
+        Expect("", after: 0.4);
+        Expect("bb", after: 0.4);
     }
 
     [Fact]

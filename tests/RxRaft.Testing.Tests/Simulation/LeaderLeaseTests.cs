@@ -6,7 +6,7 @@ using Microsoft.Reactive.Testing;
 
 namespace RxRaft.Tests;
 
-/// <summary>Work that runs only on the leader (<see cref="RaftNode.RunWhileLeaderAsync"/>) never runs on two nodes at once.</summary>
+/// <summary>Work that runs only on the leader (<c>RunWhileLeaderAsync</c>) never runs on two nodes at once.</summary>
 public sealed class LeaderLeaseTests
 {
     [Fact]

@@ -3,7 +3,7 @@ using System.Threading.Tasks;
 
 namespace RxRaft.Tests;
 
-/// <summary>Work that <see cref="RaftNode.RunWhileLeaderAsync"/> runs while the node is leader and has its lease.</summary>
+/// <summary>Work that <c>RunWhileLeaderAsync</c> runs while the node is leader and has its lease.</summary>
 public sealed class LeaderWorkRunnerTests
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);

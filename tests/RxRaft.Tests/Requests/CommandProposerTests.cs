@@ -193,7 +193,7 @@ public sealed class CommandProposerTests
         Assert.Throws<ArgumentNullException>("command", () => { _ = cluster.Leader.TryProposeAsync(null!); });
         Assert.Throws<ArgumentNullException>("read", () => { _ = cluster.Leader.ReadAsync<int>(null!); });
         Assert.Throws<ArgumentNullException>("change", () => { _ = cluster.Leader.ChangeMembershipAsync(null!); });
-        Assert.Throws<ArgumentNullException>("work", () => { _ = cluster.Leader.RunWhileLeaderAsync(null!); });
+        Assert.Throws<ArgumentNullException>("work", () => { _ = cluster.Leader.RunWhileLeaderAsync(null!, CancellationToken.None); });
     }
 
     [Fact]

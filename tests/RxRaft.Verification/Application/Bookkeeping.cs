@@ -33,7 +33,7 @@ internal sealed class Bookkeeping(Shop shop)
     {
         shop.Register((process, raft) =>
         {
-            raft.AddWorkers().Services.AddScoped(services => new Runs(this, new(shop, services, CancellationToken.None)));
+            raft.AddWorkers().Services.AddScoped(CreateRuns);
             if (shop.HasWork(process)) raft.AddJob<Runs>(Closing, "*/10 * * * * *").AddSingletonService<Runs>(Sweeper);
         });
         shop.BecomesIdle = false;
@@ -48,6 +48,9 @@ internal sealed class Bookkeeping(Shop shop)
                 Sweeper);
         shop.ExpectAlarm(WorkerAlarms.JobOverdue, "a job that does not complete", IsAlarmDue, promptSeconds: 75);
     }
+
+    private Runs CreateRuns(IServiceProvider services) =>
+        new(this, new(shop, services, CancellationToken.None), services.GetRequiredService<WorkContext>());
 
     private bool IsAlarmDue() => IsLate && latest?.DataLosses == shop.DataLossCount && !WasWallClockWrong;
 
@@ -74,11 +77,11 @@ internal sealed class Bookkeeping(Shop shop)
         shop.Swarm.Assert("each attempt has a higher token", run.FencingToken > before.FencingToken, $"{run} follows {before}");
     }
 
-    private sealed class Runs(Bookkeeping owner, Job job) : IScheduledJob, ISingletonService
+    private sealed class Runs(Bookkeeping owner, Job job, WorkContext context) : IScheduledJob, ISingletonService
     {
         public Task ExecuteAsync(JobRun run, CancellationToken cancellationToken) => owner.CloseAsync(job, run, cancellationToken);
 
         public Task ExecuteAsync(long fencingToken, CancellationToken cancellationToken) =>
-            owner.Store.RunAsync(new(job, Sweeper, fencingToken, cancellationToken) { IsSupervised = true });
+            owner.Store.RunAsync(new(job, Sweeper, fencingToken, cancellationToken) { IsSupervised = true, Context = context });
     }
 }

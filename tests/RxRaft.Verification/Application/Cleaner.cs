@@ -7,15 +7,9 @@ using RxRaft.Hosting;
 namespace RxRaft.Verification.Application;
 
 /// <summary>Leader work, as in guides/leader-work.md.</summary>
-internal sealed class Cleaner(Shop shop, IServiceProvider services, Cleaner.Attempts attempts) : ILeaderService
+internal sealed class Cleaner(Shop shop, IServiceProvider services, WorkContext context, Cleaner.Attempts attempts) : ILeaderService
 {
     private const string Resource = "the cleanup";
-
-    /// <summary>Work fails for 15 s in each of two unhealthy processes, and its last failure counts for another 12 s.</summary>
-    private static readonly TimeSpan MoveLimit = TimeSpan.FromSeconds(45);
-
-    /// <summary>A run must last 10 s longer than the one that has failed, which counts for up to two minutes.</summary>
-    private static readonly TimeSpan AlarmEndLimit = TimeSpan.FromSeconds(150);
 
     public static void AddTo(Shop shop)
     {
@@ -24,25 +18,25 @@ internal sealed class Cleaner(Shop shop, IServiceProvider services, Cleaner.Atte
         shop.Register((_, raft) => (raft as RaftBuilder)?.AddLeaderService<Cleaner>().Services.AddSingleton(shop).AddSingleton(attempts));
         shop.Swarm
             .Eventually("leader work runs", () => store.IsServed(Resource) || !store.CanBeServed(Resource) || Fails(), Shop.RecoveryLimit)
-            .Eventually("leader work leaves an unhealthy process", () => !Fails() || !CanMove(), MoveLimit)
             .HoldsOrIsReported("leader work that fails is reported", () => !Fails(), nameof(Cleaner))
             .HoldsOrIsReported("leader work that does not end is reported", () => !store.Running.Any(IsOverdue), nameof(Cleaner))
-            .Eventually("LeaderWorkStuck ends with its cause", () => !shop.Swarm.Processes.Any(HasNeedlessAlarm), AlarmEndLimit)
+            .Eventually("the alarms of leader work end with their cause", () => !shop.Swarm.Processes.Any(HasNeedlessAlarm),
+                Shop.RecoveryLimit + store.ProgressDelay)
             .Eventually("leader work leaves a process where it hangs", () => !IsBlocked() || !CanMove(), Shop.RecoveryLimit);
-        shop.ExpectAlarm(AlarmKind.LeaderWorkStuck, "leader work that fails", Fails, promptSeconds: 25);
+        shop.ExpectAlarm(AlarmKind.LeaderWorkFailing, "leader work that fails", Fails, promptSeconds: 45);
         shop.ExpectPromptly("leader work runs", () => store.IsServed(Resource) || store.WasFaulty, seconds: 8 + shop.CleanupSeconds);
 
         bool IsBlocked() => !store.IsServed(Resource) && !Fails() && !store.HangsUnnoticed(Resource);
 
         bool HasNeedlessAlarm(SwarmProcess node) => node.IsHealthy && !store.Has(WorkFault.Throws, node, Resource)
-            && node.Alarms.Any(alarm => alarm.Kind == AlarmKind.LeaderWorkStuck);
+            && node.Alarms.Any(alarm => alarm.Kind == AlarmKind.LeaderWorkStuck || alarm.Kind == AlarmKind.LeaderWorkFailing);
 
         // The guide says that a leader tries again at least every 10 s.
         bool Fails() => shop.Swarm.Now - attempts.FailedAt < TimeSpan.FromSeconds(12);
 
-        // A node at which the work has failed recently is not tried again.
-        bool CanMove() => shop.Swarm.Processes.Any(node =>
-            node is { IsNode: true, IsHealthy: true } && !store.Has(WorkFault.Throws, node, Resource) && !attempts.FailedIn.Contains(node));
+        // A node hands over only once in ten minutes, and only to a voter whose own run has returned.
+        bool CanMove() => attempts.Overruns == 0 && shop.Swarm.Processes.Any(node =>
+            node is { IsNode: true, IsHealthy: true } && !store.Running.Any(work => work.Resource == Resource && work.Job.Process == node));
 
         bool IsOverdue(Work work) => work is { Resource: Resource, HasOverrun: true } && !store.WasPaused(work.Job.Process);
     }
@@ -52,15 +46,14 @@ internal sealed class Cleaner(Shop shop, IServiceProvider services, Cleaner.Atte
         var job = new Job(shop, services, leadershipLost);
         try
         {
-            var work = new Work(job, Resource, fencingToken, leadershipLost) { IsSupervised = true };
+            var work = new Work(job, Resource, fencingToken, leadershipLost) { IsSupervised = true, Context = context };
             await shop.Store.RunAsync(work, maxStopSeconds: 0);
-            if (work.HasOverrun) attempts.FailedIn.Add(job.Process);
+            if (work.HasOverrun) attempts.Overruns++;
             await shop.Store.CleanUpAsync(work);
         }
         catch (Exception failure) when (failure is StoreException or StoreTimeoutException)
         {
             attempts.FailedAt = shop.Swarm.Now;
-            attempts.FailedIn.Add(job.Process);
             throw;
         }
     }
@@ -70,6 +63,7 @@ internal sealed class Cleaner(Shop shop, IServiceProvider services, Cleaner.Atte
     {
         public TimeSpan FailedAt { get; set; }
 
-        public System.Collections.Generic.HashSet<SwarmProcess> FailedIn { get; } = [];
+        /// <summary>The runs that have returned only after they had ignored their cancellation.</summary>
+        public int Overruns { get; set; }
     }
 }

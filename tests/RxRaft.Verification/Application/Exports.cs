@@ -2,6 +2,7 @@ using System.IO;
 using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using RxRaft.Hosting;
 
 namespace RxRaft.Verification.Application;
@@ -12,6 +13,7 @@ internal sealed class Exports(Swarm swarm)
     public const string Down = "partner is down", Silent = "partner does not answer", Deadly = "job kills its process";
     public const string GivenUp = "a job that kills its process is slowed down";
 
+    private const string Partner = "partner";
     private const int MaxUnreportedFailures = 3, MaxQuickDeaths = 4;
 
     private static readonly TimeSpan Step = TimeSpan.FromSeconds(2);
@@ -23,20 +25,33 @@ internal sealed class Exports(Swarm swarm)
     private readonly System.Collections.Generic.List<TimeSpan> deaths = [];
     private TimeSpan timeout = TimeSpan.FromSeconds(100), servedAt;
     private int failuresInRow;
+    private Style style;
 
-    private bool KeepsFailing => failuresInRow >= MaxUnreportedFailures && swarm.Now - servedAt > MaxUnreportedTime;
+    /// <summary>How the loop of a service lets RxRaft know of its failures.</summary>
+    private enum Style { Throws, ThrowsAndReports, CatchesAndReports, CatchesWithHealthCheck }
+
+    private TimeSpan? ProgressTimeout => style == Style.CatchesAndReports ? TimeSpan.FromSeconds(30) : null;
+
+    /// <remarks>A run that RxRaft cancels does not get to fail by itself.</remarks>
+    private bool KeepsFailing => swarm.Now - servedAt > MaxUnreportedTime
+        && (failuresInRow >= MaxUnreportedFailures || (style >= Style.CatchesAndReports && active.Count > 0));
 
     public static string GetReportRule(string work) => $"{work} that keeps failing is reported";
 
     public void AddAsLeaderWork()
     {
-        swarm.WithNodes(services => services.AddSingleton(this).AddRaft(_ => { }).AddLeaderService<Export>());
+        style = (Style)swarm.Random.NextInt(3);
+        swarm.WithNodes(services => services.AddSingleton(this).AddRaft(_ => { }).AddLeaderService<Export>(ProgressTimeout));
         AddRules("leader work");
     }
 
     public void AddAsSingleton()
     {
-        AddReplicas(raft => raft.AddSingletonService<Export>("export"));
+        style = (Style)swarm.Random.NextInt(4);
+        AddReplicas(raft => raft
+            .AddSingletonService<Export>("export", work =>
+                (work.ProgressTimeout, work.HealthCheck) = (ProgressTimeout, style == Style.CatchesWithHealthCheck ? Partner : null))
+            .Services.AddHealthChecks().AddCheck(Partner, CheckPartner));
         AddRules("a service");
     }
 
@@ -57,6 +72,9 @@ internal sealed class Exports(Swarm swarm)
         .Eventually("exports are done", () => active.Count > 0 || swarm.Now - servedAt < 5 * Step, Shop.RecoveryLimit)
         .HoldsOrIsReported(GetReportRule(work), () => !KeepsFailing, subject: "export");
 
+    private HealthCheckResult CheckPartner() =>
+        style == Style.CatchesWithHealthCheck && active.Count > 0 ? HealthCheckResult.Unhealthy() : HealthCheckResult.Healthy();
+
     private Fault CreateFault(string name) => new(name, incident =>
     {
         active.Add(name);
@@ -65,7 +83,7 @@ internal sealed class Exports(Swarm swarm)
     {
         CanLast = true,
         Weight = 8,
-        Alarms = [AlarmKind.LeaderWorkStuck, WorkerAlarms.PartitionsUnserved, WorkerAlarms.JobOverdue],
+        Alarms = [AlarmKind.LeaderWorkFailing, WorkerAlarms.PartitionsUnserved, WorkerAlarms.JobOverdue],
     };
 
     private async Task CallPartnerAsync(SwarmProcess process, TimeProvider time, CancellationToken stop)
@@ -94,11 +112,23 @@ internal sealed class Exports(Swarm swarm)
         await Task.Yield();
     }
 
-    private sealed class Export(Exports exports, SwarmProcess process, TimeProvider time) : ILeaderService, ISingletonService, IScheduledJob
+    private sealed class Export(Exports exports, SwarmProcess process, WorkContext work, TimeProvider time)
+        : ILeaderService, ISingletonService, IScheduledJob
     {
         public async Task ExecuteAsync(long fencingToken, CancellationToken stop)
         {
-            while (true) await exports.CallPartnerAsync(process, time, stop);
+            while (true)
+            {
+                try
+                {
+                    await exports.CallPartnerAsync(process, time, stop);
+                    if (exports.style is Style.ThrowsAndReports or Style.CatchesAndReports) work.ReportProgress();
+                }
+                catch (IOException) when (exports.style is Style.CatchesAndReports or Style.CatchesWithHealthCheck)
+                {
+                    // As most real loops do, it tries again in the next round.
+                }
+            }
         }
 
         public Task ExecuteAsync(JobRun run, CancellationToken cancellationToken) =>

@@ -17,13 +17,16 @@ internal sealed class HandoverCheck(Shop shop, Indexers indexers)
 
     public string Problem { get; private set; } = "";
 
+    /// <remarks>A member at which work has failed may stay in its quarantine until it is needed.</remarks>
+    private bool IsSettled => indexers.IsBalanced && indexers.AreListsCurrent && !shop.Store.WasEverFaulty;
+
     public bool Check()
     {
         var recent = shop.FindRecent(CalmTime).ToList();
         if (recent is [var incident] && before is var (starts, shares) && !shop.IsIdle && !HasOperatorStopped(shares.Keys, incident))
             Problem = FindProblem(incident, indexers.Starts - starts, shares) ?? "";
         else
-            before = recent is [] && indexers.IsBalanced && indexers.AreListsCurrent ? (indexers.Starts, indexers.Shares) : null;
+            before = recent is [] && IsSettled ? (indexers.Starts, indexers.Shares) : null;
         return Problem == "";
     }
 

@@ -14,6 +14,8 @@ internal sealed class Indexers
 {
     private const string Group = "indexers";
 
+    private static readonly TimeSpan Cooldown = TimeSpan.FromMinutes(1);
+
     private readonly Shop shop;
     private readonly string[] firstPartitions, nextPartitions;
     private readonly bool usesObservables;
@@ -70,9 +72,10 @@ internal sealed class Indexers
         shop.Swarm
             .Eventually($"{kind} serve all partitions", () => !Neglected.Any(), Shop.RecoveryLimit,
                 () => $"Not {string.Join(", ", Neglected)}")
-            .Eventually("members have equal shares", () => HasFaults() || Unserved.Any() || IsBalanced, Shop.RecoveryLimit)
+            .Eventually("members have equal shares", () => HasFaults() || Unserved.Any() || IsBalanced,
+                Shop.RecoveryLimit + Cooldown + Store.ProgressDelay)
             .HoldsOrIsReported($"{kind} that do not run are reported", () => Unserved.All(Store.HangsUnnoticed) || !members.Any(), Group)
-            .Eventually("PartitionsUnserved ends with its cause", () => !HasNeedlessAlarm(), TimeSpan.FromSeconds(150));
+            .Eventually("PartitionsUnserved ends with its cause", () => !HasNeedlessAlarm(), Shop.RecoveryLimit + Store.ProgressDelay);
         shop.ExpectSteady("partitions stay served", () => !Neglected.Any(), forSeconds: 8, withinSeconds: 120);
         shop.ExpectPromptly("partitions pass on", () => !Unserved.Any() || shop.MayDelayLeases() || !HasHealthyMember(), seconds: 18);
         shop.ExpectAlarm(WorkerAlarms.PartitionsUnserved, "work that fails or is stuck", IsAlarmDue, promptSeconds: 58);
@@ -115,13 +118,13 @@ internal sealed class Indexers
         using var watching = group.Members.Subscribe(list => seenMembers[job] = list);
         if (usesObservables)
         {
-            using var working = group.WhileOwner(partition => Observe(CreateWork(job, partition, CancellationToken.None)))
+            using var working = group.WhileOwner(partition => Observe(CreateWork(job, partition, context: null, CancellationToken.None)))
                 .Subscribe(_ => { });
             await job.WaitAsync(Timeout.InfiniteTimeSpan.TotalSeconds, end);
         }
         else
         {
-            await group.RunWhileOwnerAsync((partition, stop) => RunAsync(CreateWork(job, partition, stop)), end);
+            await group.RunWhileOwnerAsync((partition, context, stop) => RunAsync(CreateWork(job, partition, context, stop)), end);
         }
     }
 
@@ -135,9 +138,10 @@ internal sealed class Indexers
         () => Store.Begin(work),
         _ => Observable.Interval(TimeSpan.FromSeconds(1), work.Job.Get<IScheduler>()).Do(_ => Store.Write(work)));
 
-    private Work CreateWork(Job job, OwnedPartition partition, CancellationToken stop)
+    private Work CreateWork(Job job, OwnedPartition partition, WorkContext? context, CancellationToken stop)
     {
         Starts++;
-        return new(job, GetPartitions(job.Process)[partition.Number], partition.FencingToken, stop) { IsSupervised = true };
+        var name = GetPartitions(job.Process)[partition.Number];
+        return new(job, name, partition.FencingToken, stop) { IsSupervised = true, Context = context };
     }
 }

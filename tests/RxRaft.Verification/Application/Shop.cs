@@ -143,8 +143,8 @@ internal sealed class Shop
     /// <param name="promptSeconds">The limit under one leader.</param>
     public void ExpectAlarm(AlarmKind kind, string cause, Func<bool> isDue, double promptSeconds)
     {
-        // Failing leader work moves the leadership every 15 s, once to each voter, and each leader counts anew.
-        ExpectSteady($"{cause} raises {kind}", Holds, forSeconds: 11, withinSeconds: promptSeconds + 45 + 20 * NodeCount);
+        // After a change of the leader, the next one counts anew.
+        ExpectSteady($"{cause} raises {kind}", Holds, forSeconds: 11, withinSeconds: 2 * promptSeconds + 20);
         ExpectPromptly($"{cause} raises {kind}", Holds, promptSeconds);
 
         bool Holds() => !isDue() || HasAlarm(kind);

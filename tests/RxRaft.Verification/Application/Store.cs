@@ -17,6 +17,7 @@ internal sealed class Store(Shop shop)
     private readonly Dictionary<string, Work> latest = [];
     private readonly Dictionary<string, TimeSpan> writtenAt = [];
     private readonly bool timesOut = shop.Random.NextBool(0.3), failsInCleanup = shop.Random.NextBool(0.2);
+    private readonly bool reportsProgress = shop.Random.NextBool(0.8);
     private readonly List<Work> running = [];
     private readonly List<(WorkFault Kind, SwarmProcess? Process, string? Resource)> workFaults = [];
     private TimeSpan? repairedAt;
@@ -28,6 +29,11 @@ internal sealed class Store(Shop shop)
 
     /// <summary>Whether work is unhealthy, or may still be in its backoff.</summary>
     public bool WasFaulty => workFaults is not [] || Swarm.Now - repairedAt < TimeSpan.FromSeconds(12);
+
+    public bool WasEverFaulty => workFaults is not [] || repairedAt is not null;
+
+    /// <summary>How long after the start of a healthy run RxRaft knows of its progress.</summary>
+    public TimeSpan ProgressDelay => TimeSpan.FromSeconds(reportsProgress ? 2 : 180);
 
     private Swarm Swarm => shop.Swarm;
 
@@ -119,6 +125,7 @@ internal sealed class Store(Shop shop)
     {
         if (Has(WorkFault.Throws, work.Job.Process, work.Resource)) throw timesOut ? new StoreTimeoutException() : new StoreException();
 
+        if (reportsProgress) work.Context?.ReportProgress();
         if (work.Token == latest[work.Resource].Token) writtenAt[work.Resource] = Swarm.Now;
         else Swarm.Assert("work ends before it starts elsewhere", IsExcused(work), $"{work} still writes");
     }
@@ -135,7 +142,7 @@ internal sealed class Store(Shop shop)
     })
     {
         CanLast = true,
-        Alarms = [AlarmKind.LeaderWorkStuck, WorkerAlarms.PartitionsUnserved, WorkerAlarms.JobOverdue],
+        Alarms = [AlarmKind.LeaderWorkFailing, AlarmKind.LeaderWorkStuck, WorkerAlarms.PartitionsUnserved, WorkerAlarms.JobOverdue],
     };
 
     /// <summary>Work that ignores its token may overlap with the next, but only after that token was cancelled.</summary>
@@ -163,6 +170,9 @@ internal sealed class Work(Job job, string resource, long token, CancellationTok
 
     /// <summary>Whether RxRaft has started it. Of work under a lock, it knows nothing.</summary>
     public bool IsSupervised { get; init; }
+
+    /// <summary>Null for work under a lock, and for an observable.</summary>
+    public WorkContext? Context { get; init; }
 
     /// <summary>It returns by itself after so many writes.</summary>
     public int Writes { get; init; } = int.MaxValue;

@@ -8,10 +8,13 @@ public interface IScheduledJob
 {
     /// <summary>Does the work of one occurrence. Each attempt has a new instance in its own scope, and starts on the thread pool.</summary>
     /// <param name="run">The occurrence, and the fencing token for your store.</param>
-    /// <param name="cancellationToken">Cancelled when the host stops, and when this process loses its lease.</param>
+    /// <param name="cancellationToken">
+    /// Cancelled when the host stops, when this process loses its lease or the job, and by a progress timeout or a health check.
+    /// </param>
     /// <returns>
     /// If it completes before the token is cancelled, the occurrence is done. Otherwise it is repeated: after an exception with backoffs of
-    /// 1 to 10 s, and in another process if it keeps failing. A process can also die just after the work, so that must be idempotent.
+    /// 1 to 10 s, and from the third in another process, if there is one where it does not fail. A process can also die just after
+    /// the work, so that must be idempotent.
     /// </returns>
     Task ExecuteAsync(JobRun run, CancellationToken cancellationToken);
 }

@@ -8,10 +8,13 @@ public interface ISingletonService
 {
     /// <summary>Works until it is cancelled. Each run has a new instance in its own scope, and starts on a thread of RxRaft.</summary>
     /// <param name="fencingToken">Above those of all earlier owners, also after a restore. Let your store reject lower ones.</param>
-    /// <param name="cancellationToken">Cancelled when the service has to move, when the host stops, and when the lease is lost.</param>
+    /// <param name="cancellationToken">
+    /// Cancelled when the service has to move, when the host stops, when the lease is lost, and by a progress timeout or a health check.
+    /// </param>
     /// <returns>
-    /// If it completes, the service runs again only at its next owner. If it fails, it starts again after 1 to 10 s, and in another
-    /// process if it keeps failing. The host continues.
+    /// If it completes, the service runs again only at its next owner. If it fails, it starts again after 1 to 10 s, and from its third
+    /// failure in a row in another process, if there is one where it does not fail. The host continues.
     /// </returns>
+    /// <remarks>Inject <see cref="WorkContext"/>, and report progress after each round. That ends a streak of failures.</remarks>
     Task ExecuteAsync(long fencingToken, CancellationToken cancellationToken);
 }

@@ -78,8 +78,15 @@ internal sealed record JobState(string Schedule, DateTimeOffset Next)
 internal enum JobPhase { Waiting = 0, Due = 1, Overdue = 2 }
 
 /// <summary>One time in which a member owns a job.</summary>
+/// <param name="Holder">Identifies its process.</param>
 /// <param name="Token">That of its partition.</param>
-internal readonly record struct JobOwner(MemberKey Member, long Token);
+internal readonly record struct JobOwner(MemberKey Member, Guid Holder, long Token);
+
+/// <summary>When the next phase of a job begins.</summary>
+internal readonly record struct JobReview(DateTimeOffset Time, string Group) : IComparable<JobReview>
+{
+    public int CompareTo(JobReview other) => Time == other.Time ? string.CompareOrdinal(Group, other.Group) : Time.CompareTo(other.Time);
+}
 
 internal sealed record JobAttempt(JobOwner Owner, string Process, long Token, int Number, DateTimeOffset Since);
 

@@ -37,25 +37,22 @@ internal static class JobTable
     public static (WorkerTable, WorkerResult) Complete(WorkerTable table, WorkerCommand.CompleteJob done, DateTimeOffset now) =>
         table.Jobs.GetValueOrDefault(done.Owner.Member.Group) is { } job
             ? Set(table, done.Owner.Member.Group, job.Complete(done, now), now)
-            : (table, WorkerResult.Done);
+            : Read(table, done.Owner.Member.Group, now);
 
-    public static (WorkerTable, WorkerResult) Forget(WorkerTable table, string group, ApplyContext context)
+    /// <remarks>It revokes the partition. An owner whose attempt hangs would otherwise never add the job again.</remarks>
+    public static WorkerResult Forget(WorkerEditor table, string group)
     {
-        if (table.Jobs.GetValueOrDefault(group) is not { } job)
-            return (table, new($"There is no job '{ForeignNames.Clean(JobState.GetName(group))}': rxraft parts lists them"));
+        if (table.State.Jobs.GetValueOrDefault(group) is not { } job)
+            return new($"There is no job '{ForeignNames.Clean(JobState.GetName(group))}': rxraft parts lists them");
 
-        var rest = table with { Jobs = table.Jobs.Remove(group) };
-        return (job.Attempt is { } attempt ? Cancel(rest, attempt.Owner, context) : rest, WorkerResult.Done);
+        table.State = Replace(table.State, group, job: null);
+        if (job.Attempt is not null && table.FindGroup(group) is not null) table.Edit(group).Revoke(number: 0, Revocation.Operator);
+        return WorkerResult.Done;
     }
 
-    public static WorkerTable Review(WorkerTable table, DateTimeOffset now)
-    {
-        var due = table.Jobs.Where(job => job.Value.NextReview <= now).Select(job => KeyValuePair.Create(job.Key, job.Value.Review(now)));
-        return table with { Jobs = table.Jobs.SetItems(due) };
-    }
-
-    public static DateTimeOffset FindNextReview(WorkerTable table) =>
-        table.Jobs.Values.Select(job => job.NextReview).DefaultIfEmpty(DateTimeOffset.MaxValue).Min();
+    public static WorkerTable Review(WorkerTable table, DateTimeOffset now) => table.JobReviews
+        .TakeWhile(review => review.Time <= now)
+        .Aggregate(table, (current, review) => Replace(current, review.Group, current.Jobs[review.Group].Review(now)));
 
     public static PartTable Describe(WorkerTable table) => new(
         "jobs", ["name", "schedule", "state", "next run", "last run", "took", "process"],
@@ -79,17 +76,6 @@ internal static class JobTable
                 : "and has not started: start a process that has it, or run rxraft forget-job");
     }
 
-    /// <summary>Revokes the partition. An owner whose attempt hangs would otherwise never add the job again.</summary>
-    private static WorkerTable Cancel(WorkerTable table, JobOwner owner, ApplyContext context)
-    {
-        if (FindOwner(table, owner) is null) return table;
-
-        var (group, id) = owner.Member;
-        var (revoked, leases) = table.Find(owner.Member)!.Revoke(_ => true, table.Leases, context);
-        var groups = table.Groups.SetItem(group, table.Groups[group].SetMember(id, revoked));
-        return table with { Leases = leases, Groups = groups };
-    }
-
     private static string DescribeState(JobState job) =>
         $"{job.Phase}".ToLowerInvariant() + (job.Attempt is { } attempt ? $", attempt {attempt.Number}" : "");
 
@@ -98,11 +84,25 @@ internal static class JobTable
     /// <summary>Returns the lease of a member that owns its job, and may keep it; otherwise null.</summary>
     private static LeaseEntry? FindOwner(WorkerTable table, JobOwner owner) =>
         owner.Member.Group.StartsWith(JobState.GroupPrefix, StringComparison.Ordinal)
-        && table.Find(owner.Member) is { Assignments: [{ IsRevoked: false } assignment] } member && assignment.Token == owner.Token
-        && table.Leases.Entries[member.Lease] is { IsRevoked: false } lease
+        && table.Find(owner.Member) is { } member && member.Holder == owner.Holder
+        && table.Groups[owner.Member.Group].GetRecord(0) is { Assignment: { Revocation: null } assignment } record
+        && (record.Owner, assignment.Token) == (owner.Member.Id, owner.Token)
+        && table.Leases.Entries[table.GetLease(member)] is { IsRevoked: false } lease
             ? lease
             : null;
 
     private static (WorkerTable, WorkerResult) Set(WorkerTable table, string group, JobState job, DateTimeOffset now) =>
-        Read(table with { Jobs = table.Jobs.SetItem(group, job) }, group, now);
+        Read(Replace(table, group, job), group, now);
+
+    /// <param name="job">Null to remove it.</param>
+    private static WorkerTable Replace(WorkerTable table, string group, JobState? job)
+    {
+        var (before, after) = (table.Jobs.GetValueOrDefault(group)?.NextReview, job?.NextReview);
+        var others = before is { } old ? table.JobReviews.Remove(new(old, group)) : table.JobReviews;
+        return table with
+        {
+            Jobs = job is null ? table.Jobs.Remove(group) : table.Jobs.SetItem(group, job),
+            JobReviews = after is { } next && next != DateTimeOffset.MaxValue ? others.Add(new(next, group)) : others,
+        };
+    }
 }

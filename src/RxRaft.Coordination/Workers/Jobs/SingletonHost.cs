@@ -6,30 +6,31 @@ using Microsoft.Extensions.Hosting;
 namespace RxRaft.Hosting;
 
 /// <summary>Keeps a process in a group with one partition, whose owner runs a singleton service or a job.</summary>
-internal sealed class SingletonHost(IServiceProvider services, string group, PartitionWork work) : IHostedService
+internal sealed class SingletonHost(IServiceProvider services, string group, WorkOptions options, PartitionWork work) : IHostedService
 {
     public const string ServicePrefix = "service:";
 
-    public static SingletonHost ForService<T>(IServiceProvider services, string group) where T : ISingletonService
+    public static SingletonHost ForService<T>(IServiceProvider services, string group, WorkOptions options) where T : ISingletonService
     {
-        var scopes = services.GetRequiredService<IServiceScopeFactory>();
-        var workers = services.GetRequiredService<RaftWorkers>().Services;
-        return new(services, group, new((owned, _, stop) => RunAsync(owned.FencingToken, stop), OnEnded: _ => { }));
+        var (scopes, workers) = (services.GetRequiredService<IServiceScopeFactory>(), GetWorkers(services, options));
+        return new(services, group, options, new(RunAsync, OnEnded: _ => { }, ReportsProgress: options.ProgressTimeout is not null));
 
-        Task RunAsync(long token, CancellationToken stop) =>
-            workers.RunAsync(new(group), () => scopes.RunAsync<T>(service => service.ExecuteAsync(token, stop)));
+        Task RunAsync(OwnedPartition _, Func<bool> isHeld, WorkContext context, CancellationToken stop) => workers.RunAsync(
+            new(group), options, context, () => scopes.RunAsync<T>(service => service.ExecuteAsync(context.FencingToken, stop), context));
     }
 
-    public static SingletonHost ForJob<T>(IServiceProvider services, string group, JobSchedule schedule) where T : IScheduledJob
+    public static SingletonHost ForJob<T>(IServiceProvider services, string group, JobSchedule schedule, WorkOptions options)
+        where T : IScheduledJob
     {
-        var scopes = services.GetRequiredService<IServiceScopeFactory>();
-        var workers = services.GetRequiredService<RaftWorkers>().Services;
-        var runner = new JobRunner(
-            group, schedule, (run, stop) => workers.RunAsync(new(group), () => scopes.RunAsync<T>(job => job.ExecuteAsync(run, stop))),
-            workers, services.GetRequiredService<RaftProcess>().Time);
-        var work = new PartitionWork(
-            (owned, _, stop) => workers.Work.RunAsync(work: null, () => runner.RunAsync(owned, stop)), OnEnded: _ => { });
-        return new(services, group, work with { HasMadeProgress = () => runner.HasMadeProgress });
+        var (scopes, workers) = (services.GetRequiredService<IServiceScopeFactory>(), GetWorkers(services, options));
+        var runner = new JobRunner(group, schedule, RunAttemptAsync, workers, services.GetRequiredService<RaftProcess>().Time);
+        return new(services, group, options, new(RunAsync, OnEnded: _ => { }, ReportsProgress: true));
+
+        Task RunAsync(OwnedPartition owned, Func<bool> isHeld, WorkContext context, CancellationToken stop) =>
+            workers.Work.RunAsync(work: null, () => runner.RunAsync(owned, context, stop));
+
+        Task RunAttemptAsync(JobRun run, WorkContext context, CancellationToken stop) =>
+            workers.RunAsync(new(group), options, context, () => scopes.RunAsync<T>(job => job.ExecuteAsync(run, stop), context));
     }
 
     /// <remarks>It joins after all hosted services have started, because one of them may migrate the database, or fail.</remarks>
@@ -38,10 +39,17 @@ internal sealed class SingletonHost(IServiceProvider services, string group, Par
         var workers = services.GetRequiredService<RaftWorkers>();
         workers.Services.Work.Expect(group);
         services.GetRequiredService<IHostApplicationLifetime>().ApplicationStarted
-            .Register(() => workers.Join(group, partitions: 1).Runner.Add(work));
+            .Register(() => workers.Join(group, partitions: 1, configure: own => own.HealthCheck = options.HealthCheck).Add(work));
         return Task.CompletedTask;
     }
 
     /// <remarks>The workers leave all their groups by themselves.</remarks>
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    private static WorkerServices GetWorkers(IServiceProvider services, WorkOptions options)
+    {
+        var workers = services.GetRequiredService<RaftWorkers>().Services;
+        workers.HealthChecks.Require(options.HealthCheck);
+        return workers;
+    }
 }

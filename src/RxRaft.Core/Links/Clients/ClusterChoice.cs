@@ -2,7 +2,7 @@ namespace RxRaft.Links;
 
 /// <summary>Decides which cluster is a client's own. Several can have the same name, and an address can pass from one to another.</summary>
 /// <remarks>
-/// An addition to §6.1. A client keeps the first cluster that it has chosen, because its leases, tokens and settings mean nothing in
+/// An addition to §6.1. A client keeps the first cluster that it has chosen, because its leases and tokens mean nothing in
 /// another one. It moves only to a cluster that a later restore or recovery has made of its data. That one waits for the old leases.
 /// </remarks>
 /// <param name="Own">None until the client has chosen.</param>

@@ -31,7 +31,7 @@ internal sealed record NodeWatch(Liveness Liveness, TimeSpan KeepAliveInterval, 
 {
     private const int PingsPerTimeout = 4;
 
-    /// <summary>With the defaults, a worker renews its lease more often than this, and the replies replace the pings.</summary>
+    /// <summary>With the defaults, a client renews a lease more often than this, and the replies replace the pings.</summary>
     private const int IdleTimeouts = 2;
 
     public MonotonicTime Deadline => MonotonicTime.Min(Liveness.NextSample, NextKeepAlive);

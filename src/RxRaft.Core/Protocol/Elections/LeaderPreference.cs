@@ -50,8 +50,7 @@ internal static class LeaderPreference
         var updated = new PreferenceState(leader, since, failures)
         {
             IsChosen = preference.IsChosen && leader == state.Self,
-            FailedWorkUntil = preference.FailedWorkUntil,
-            WorkAlarmSince = preference.WorkAlarmSince,
+            ToleratesStallsUntil = preference.ToleratesStallsUntil,
         };
         return (state with { Preference = updated }).ClearAlarm(AlarmKind.NoLeaderWork);
     }

@@ -18,7 +18,7 @@ internal static class StateMachineStalls
     public static ApplyProgress CreateReport(NodeState state) =>
         new(state.LastApplied, HasStopped(state) || state.IsShuttingDown ? StateMachineLoad.Blocked : state.StateMachine.Load)
         {
-            HasFailedWork = LeaderFitness.HasFailedWork(state),
+            HasStuckWork = state.HasAlarm(AlarmKind.LeaderWorkStuck),
         };
 
     private static bool HasStopped(NodeState state) => state.HasAlarm(AlarmKind.ApplyStopped);

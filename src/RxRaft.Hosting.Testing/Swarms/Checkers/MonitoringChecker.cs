@@ -6,8 +6,8 @@ internal sealed class MonitoringChecker
     /// <summary>A minute, and time for a failover, after which the new leader counts its minute anew.</summary>
     public static readonly TimeSpan ReportLimit = TimeSpan.FromSeconds(75);
 
-    /// <summary>The slowest alarm, <see cref="AlarmKind.LeaderWorkStuck"/>, can end 140 s after its cause.</summary>
-    public static readonly TimeSpan SilenceLimit = TimeSpan.FromSeconds(150);
+    /// <summary>The alarm of work that reports nothing outlasts its cause by a call that times out, a backoff, and 3 minutes.</summary>
+    public static readonly TimeSpan SilenceLimit = TimeSpan.FromMinutes(2) + Supervisor.LongRun;
 
     private static readonly TimeSpan ReportDelay = TimeSpan.FromMinutes(1), MinSilence = TimeSpan.FromSeconds(10);
 

@@ -34,7 +34,7 @@ internal sealed class PromptnessChecker(SwarmRun run)
     {
         if (Site.Members.Count < 3 || !Site.Members.TrueForAll(node => node == leader || truth.IsWell(node))) return false;
 
-        // For a slow disk alone, it does not hand over to voters whose own work has failed, or that have the priority 0.
+        // For a slow disk alone, it does not hand over to voters whose own work is stuck, or that have the priority 0.
         var state = Site.Cluster.GetState(leader.Node);
         var hasStalledDisk = leader.Storage.CurrentWriteDuration > state.Options.MaxElectionTimeout
             && state.CommitIndex > state.DurableIndex && !run.Trace.Alarms.Contains(AlarmKind.LeaderWorkStuck)

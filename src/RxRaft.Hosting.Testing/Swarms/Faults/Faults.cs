@@ -152,7 +152,7 @@ public static class Faults
         IsPossible = HasThreeNodes,
     };
 
-    /// <summary>The operator revokes the lease of a lock or of a worker, if there is one.</summary>
+    /// <summary>The operator revokes a lock, or the lease of a worker's process, if there is one.</summary>
     public static Fault RevokedLease { get; } =
         new("revoked lease", incident => incident.Run.Operator.RevokeLease(incident)) { IsProcedure = true };
 

@@ -82,18 +82,22 @@ internal static partial class LogMessages
     [LoggerMessage(78, LogLevel.Warning, "{Node} has stopped without waiting longer for leader work that ignores its cancellation")]
     public static partial void NodeStoppedBeforeItsWork(this ILogger logger, NodeId node);
 
-    [LoggerMessage(13, LogLevel.Information, "{Service} started: {Leadership}")]
-    public static partial void LeaderServiceStarted(this ILogger logger, string service, Leadership leadership);
+    /// <summary>Returns the log of one piece of work under a lease.</summary>
+    /// <param name="reason">Why it starts in this process.</param>
+    /// <param name="run">Chooses the thread for the logger.</param>
+    /// <remarks>Work that is being stopped may fail in any way, such as with a token that its store refuses. That is no error.</remarks>
+    public static RunLog CreateRunLog(this ILogger logger, string work, string reason, Action<Action> run) => new(
+        Started: (token, failures) => run(() => logger.WorkStarted(work, token, reason, failures)),
+        Ended: end => run(() => logger.WorkEnded(work, end)),
+        Failed: (failure, isStopping) =>
+            run(isStopping ? () => logger.WorkFailedWhileStopping(failure, work) : () => logger.WorkFailed(failure, work)));
 
-    [LoggerMessage(14, LogLevel.Information, "{Service} ended: {Leadership}, cancelled: {Cancelled}")]
-    public static partial void LeaderServiceEnded(this ILogger logger, string service, Leadership leadership, bool cancelled);
+    [LoggerMessage(13, LogLevel.Information,
+        "The work of {Work} starts in this process with the token {Token}, because {Reason}. Failures in a row: {Failures}")]
+    private static partial void WorkStarted(this ILogger logger, string work, long token, string reason, int failures);
 
-    /// <summary>Work that is being stopped may fail in any way, such as with a token that its store refuses. That is no error.</summary>
-    public static void WorkFailed(this ILogger logger, Exception failure, string work, bool isStopping)
-    {
-        if (isStopping) logger.WorkFailedWhileStopping(failure, work);
-        else logger.WorkFailed(failure, work);
-    }
+    [LoggerMessage(14, LogLevel.Information, "The work of {Work} has ended in this process, because {Reason}")]
+    private static partial void WorkEnded(this ILogger logger, string work, string reason);
 
     [LoggerMessage(15, LogLevel.Error, "The work of {Work} has failed, and starts again")]
     private static partial void WorkFailed(this ILogger logger, Exception failure, string work);

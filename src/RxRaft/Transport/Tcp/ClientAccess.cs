@@ -8,7 +8,7 @@ namespace RxRaft.Transport;
 /// <param name="report">Gets the reasons of the first refusals.</param>
 internal sealed class ClientAccess(string? name, ClientPermissions? permissions, ClientIds ids, Action<string> report)
 {
-    /// <summary>Workers and observers try again for ever, and must not fill the log.</summary>
+    /// <summary>Holders and observers try again for ever, and must not fill the log.</summary>
     private const int MaxReports = 10;
 
     private long refusals;

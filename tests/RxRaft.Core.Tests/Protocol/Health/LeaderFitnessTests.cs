@@ -8,11 +8,16 @@ public sealed class LeaderFitnessTests
     private static readonly Input Stalled =
         new Input.StateMachineMeasured(new(StateMachineLoad.Blocked, IsSaturated: false, new StalledWork(Index(4), "a command")));
 
+    private static readonly Input Stuck = new Input.AlarmChanged(AlarmKind.LeaderWorkStuck, "hangs");
+
+    private static readonly Input SlowRead =
+        new Input.StateMachineMeasured(new(StateMachineLoad.Blocked, IsSaturated: false, new StalledWork(LogIndex.Zero, "a read")));
+
     private static NodeState Leader => ClientScenario.CreateLeader().Propose(1, 1, 1, 1, 1).State.Persisted().State.AcknowledgedBy(S2);
 
     private static NodeState StoppedLeader => Leader.RaiseAlarm(AlarmKind.ApplyStopped, "stopped").State;
 
-    private static NodeState FailingLeader => Leader.RaiseAlarm(AlarmKind.LeaderWorkStuck, "fails").State;
+    private static NodeState StuckLeader => Leader.Process(Stuck).State;
 
     private static NodeState ShortLeader => Leader.Process(new Input.DiskSpaceChanged(DiskSpace.Low)).State;
 
@@ -31,36 +36,37 @@ public sealed class LeaderFitnessTests
     [Theory]
     [InlineData(false, true)]
     [InlineData(true, false)]
-    public void Leader_whose_work_fails_transfers_to_a_voter_where_it_has_not_failed(bool hasFailedThere, bool transfers)
+    public void Leader_whose_work_is_stuck_transfers_to_a_voter_where_it_is_not(bool isStuckThere, bool transfers)
     {
-        var sent = SendHeartbeat(FailingLeader).State;
-        var report = new ApplyProgress(Index(1), StateMachineLoad.Low) { HasFailedWork = hasFailedThere };
+        var sent = SendHeartbeat(StuckLeader).State;
+        var report = new ApplyProgress(Index(1), StateMachineLoad.Low) { HasStuckWork = isStuckThere };
 
         Assert.Equal(transfers, StartsTransfer(sent.Receive(S2, Messages.AppendSucceeded(sent) with { Applied = report })));
     }
 
+    [Fact]
+    public void Leader_whose_work_only_fails_stays() =>
+        Assert.False(StartsTransfer(Report(Leader.RaiseAlarm(AlarmKind.LeaderWorkFailing, "fails").State, applied: 1)));
+
     [Theory]
-    [InlineData(599, true)]
-    [InlineData(600, false)]
-    public void Node_reports_for_ten_minutes_that_it_has_handed_over_because_of_its_work(int seconds, bool reports)
+    [InlineData(true), InlineData(false)]
+    public void Node_hands_over_once_for_code_that_only_a_leader_runs(bool isRead)
     {
-        var handedOver = Report(FailingLeader, applied: 1).State.ClearAlarm(AlarmKind.LeaderWorkStuck).State;
+        var first = Report(Leader.Process(isRead ? SlowRead : Stuck).State, applied: 1);
+        var again = (Leader with { Preference = first.State.Preference }).Process(isRead ? SlowRead : Stuck).State;
 
-        var later = handedOver with { Now = handedOver.Now + TimeSpan.FromSeconds(seconds) };
-
-        Assert.Equal(reports, StateMachineStalls.CreateReport(later).HasFailedWork);
+        Assert.Equal((true, false), (StartsTransfer(first), StartsTransfer(Report(again, applied: 1))));
     }
 
-    [Fact]
-    public void Leader_that_has_got_its_failing_work_back_passes_it_only_to_a_voter_that_has_run_for_ten_seconds()
+    [Theory]
+    [InlineData(1, true), InlineData(0, false)]
+    public void Stall_that_recurs_within_ten_minutes_is_tolerated_for_ten_more(int secondsLeft, bool isTolerated)
     {
-        var start = FailingLeader.Now;
-        var remembering = FailingLeader with { Preference = FailingLeader.Preference with { FailedWorkUntil = MonotonicTime.Never } };
+        var until = Leader.Now + TimeSpan.FromSeconds(secondsLeft);
 
-        var step = Report(remembering, applied: 1);
-        while (!StartsTransfer(step) && step.State.Now < start + Ms(20_000)) step = Report(step.State, applied: 1);
+        var stalled = (Leader with { Preference = Leader.Preference with { ToleratesStallsUntil = until } }).Process(SlowRead).State;
 
-        Assert.InRange(step.State.Now - start, Ms(9_500), Ms(11_000));
+        Assert.Equal(isTolerated ? stalled.Now + TimeSpan.FromMinutes(10) : until, stalled.Preference.ToleratesStallsUntil);
     }
 
     [Fact]

@@ -151,7 +151,7 @@ internal static class GeneratedMessages
             (RaftMessage)new AppendEntriesReply(term, round, result)
             {
                 Shortage = isShort ? Shortage.FullLog : Shortage.None,
-                Applied = new(applied.Index, load) { HasFailedWork = round.Value % 2 == 1 },
+                Applied = new(applied.Index, load) { HasStuckWork = round.Value % 2 == 1 },
                 AwaitedSnapshotIndex = new(applied.Term.Value),
             }),
         Gen.Select(Term, Round, Position, Size, Gen.Bool, (term, round, lastIncluded, receivedBytes, isInstalled) =>

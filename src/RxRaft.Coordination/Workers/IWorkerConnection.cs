@@ -1,0 +1,22 @@
+using System.Reactive.Concurrency;
+using System.Reactive.Linq;
+
+namespace RxRaft.Hosting;
+
+/// <summary>The part of the workers, as cold observables. Each subscription makes one attempt.</summary>
+internal interface IWorkerConnection
+{
+    IObservable<WorkerResult> Propose(WorkerCommand command);
+
+    IObservable<T> Observe<TArgument, T>(RaftQuery<WorkerTable, TArgument, T> query, TArgument argument);
+}
+
+/// <param name="results">Delivers the results of commands.</param>
+internal sealed class WorkerConnection(IRaftClient<WorkerTable, WorkerCommand, WorkerResult> client, IScheduler results) : IWorkerConnection
+{
+    public IObservable<WorkerResult> Propose(WorkerCommand command) =>
+        PartClient.Request(() => client.ProposeInternalAsync(command), results);
+
+    public IObservable<T> Observe<TArgument, T>(RaftQuery<WorkerTable, TArgument, T> query, TArgument argument) =>
+        client.Observe(query, argument).Select(value => value.Result);
+}

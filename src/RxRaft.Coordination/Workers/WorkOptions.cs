@@ -1,0 +1,29 @@
+namespace RxRaft.Hosting;
+
+/// <summary>Lets RxRaft find work that hangs, or that catches its own errors. By default, only an exception is a failure.</summary>
+public sealed class WorkOptions
+{
+    /// <summary>
+    /// A run that has not called <see cref="WorkContext.ReportProgress"/> for this time is cancelled, and counts as failed. 1 s to 30 days.
+    /// Default: no limit.
+    /// </summary>
+    /// <exception cref="ArgumentOutOfRangeException">The value is out of range.</exception>
+    /// <remarks>Choose several times the longest round of the work. This is like the heartbeat timeout of Temporal's activities.</remarks>
+    public TimeSpan? ProgressTimeout { get; set => field = WorkContext.CheckTimeout(value, nameof(ProgressTimeout)); }
+
+    /// <summary>The name of a health check of this process. While that is unhealthy, the work runs elsewhere. Default: none.</summary>
+    /// <remarks>
+    /// For code that you cannot edit. The check runs every 5 s, and the first run waits for it. After two unhealthy results in a row the
+    /// process gives its work up, until the next one that is healthy or degraded. No answer within 15 s counts as unhealthy. If the check
+    /// fails in all processes, the work runs nowhere, and that raises an alarm. If no check has this name, <c>Join</c> or the start of
+    /// the host throws an <see cref="InvalidOperationException"/>.
+    /// </remarks>
+    public string? HealthCheck { get; set; }
+
+    internal static WorkOptions Create(Action<WorkOptions>? configure)
+    {
+        var options = new WorkOptions();
+        configure?.Invoke(options);
+        return (WorkOptions)options.MemberwiseClone();      // the caller may keep the first one
+    }
+}

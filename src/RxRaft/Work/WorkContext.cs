@@ -1,0 +1,68 @@
+using System.Reactive.Concurrency;
+using System.Reactive.Disposables;
+using System.Threading;
+
+namespace RxRaft;
+
+/// <summary>One run of work under a lease. The work tells RxRaft here that it makes progress. Thread-safe.</summary>
+/// <remarks>In a host, a service that RxRaft runs can inject it.</remarks>
+public sealed class WorkContext
+{
+    private readonly Action<string, Exception>? abort;
+    private Action? onFirstProgress;
+    private volatile IStopwatch? clock;
+    private long lastProgressTicks;
+
+    /// <summary>Creates a context that reports to nothing, for a unit test of your work.</summary>
+    /// <param name="fencingToken">The value of <see cref="FencingToken"/>.</param>
+    public WorkContext(long fencingToken) => FencingToken = fencingToken;
+
+    internal WorkContext(long fencingToken, Action? onFirstProgress, Action<string, Exception> abort) : this(fencingToken) =>
+        (this.onFirstProgress, this.abort) = (onFirstProgress, abort);
+
+    /// <summary>The fencing token of this run.</summary>
+    public long FencingToken { get; }
+
+    internal bool IsAborted { get; private set; }
+
+    /// <summary>Says that the work has succeeded in one round. Call it also after a round that has found nothing to do.</summary>
+    /// <remarks>
+    /// Progress ends a streak of failures with its backoff and its alarm, and restarts the progress timeout. Once work has called this,
+    /// a long run no longer counts as progress. Work that must complete, such as one occurrence of a schedule, only restarts its
+    /// timeout. After the first call of a run, a call costs at most a reading of the clock.
+    /// </remarks>
+    public void ReportProgress()
+    {
+        if (clock is { } running) Volatile.Write(ref lastProgressTicks, running.Elapsed.Ticks);
+        if (Volatile.Read(ref onFirstProgress) is not null) Interlocked.Exchange(ref onFirstProgress, null)?.Invoke();
+    }
+
+    /// <summary>Counts the run as failed, and cancels it.</summary>
+    /// <param name="error">The cause, for alarms.</param>
+    /// <param name="failure">For the log.</param>
+    internal void Abort(string error, Exception failure)
+    {
+        IsAborted = true;
+        abort?.Invoke(error, failure);
+    }
+
+    /// <exception cref="ArgumentOutOfRangeException">The timeout is out of range.</exception>
+    internal static TimeSpan? CheckTimeout(TimeSpan? timeout, string name) => timeout is not ({ TotalSeconds: < 1 } or { TotalDays: > 30 })
+        ? timeout
+        : throw new ArgumentOutOfRangeException(name, timeout, "Use a progress timeout from 1 s to 30 days, or null for none");
+
+    /// <summary>Aborts the run when it has reported no progress for a time, until the result is disposed.</summary>
+    /// <param name="timeout">Null for no limit.</param>
+    internal IDisposable RequireProgress(TimeSpan? timeout, IScheduler timers)
+    {
+        if (timeout is not { } limit) return Disposable.Empty;
+
+        var started = clock = timers.StartStopwatch();
+        return timers.Schedule(limit, again =>
+        {
+            var remaining = new TimeSpan(Volatile.Read(ref lastProgressTicks)) + limit - started.Elapsed;
+            if (remaining > TimeSpan.Zero) again(remaining);
+            else Abort("a progress timeout", new TimeoutException($"The work has not called {nameof(ReportProgress)} for {limit}"));
+        });
+    }
+}
