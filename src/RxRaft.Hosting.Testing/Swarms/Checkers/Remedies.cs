@@ -41,6 +41,9 @@ internal sealed class Remedies(SwarmRun run)
             case nameof(AlarmKind.SnapshotDamaged) or nameof(AlarmKind.NoLeaderWork):
                 run.Operator.TransferLeadership();
                 break;
+            case nameof(AlarmKind.StateDiverged):
+                run.Schedule.EndAll(_ => true);     // the advice is to compare all states, and a node that is paused shows none
+                break;
             case nameof(AlarmKind.ApplyStopped) or nameof(AlarmKind.UpgradeFailed) when run.Rollout.HasBegun && !hasChangedRelease:
                 ChangeRelease(node, alarm);
                 break;
