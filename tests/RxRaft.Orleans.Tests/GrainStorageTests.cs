@@ -58,6 +58,19 @@ public sealed class GrainStorageTests(SharedSilo silo) : IClassFixture<SharedSil
     }
 
     [Fact]
+    public async Task State_may_have_64_KiB()
+    {
+        // The serializer adds some bytes, so the text shrinks until it fits.
+        var (length, refusal) = (64 << 10, "");
+        for (; length > 65_000 && await Record.ExceptionAsync(WriteAsync) is { } failure; length--) refusal = failure.Message;
+
+        Assert.Contains("has 65537 bytes", refusal, StringComparison.Ordinal);
+        Assert.Equal(length, (await ReadAsync()).State!.Single().Length);
+
+        Task WriteAsync() => storage.WriteStateAsync("list", grain, new GrainState<List<string>>([new('x', length)]));
+    }
+
+    [Fact]
     public async Task State_above_the_limit_is_refused_and_the_stored_one_stays()
     {
         var state = new GrainState<List<string>>([new('x', 60_000)]);

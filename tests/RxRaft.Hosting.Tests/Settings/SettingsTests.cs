@@ -138,6 +138,20 @@ public abstract class SettingsTests : IDisposable
     }
 
     [Fact]
+    public void Longest_keys_and_values_may_fill_the_total_limit()
+    {
+        const int KeyLength = 256, ValueLength = 16_384, Total = 131_072;
+        int[] lengths = [.. Enumerable.Repeat(ValueLength, 7), Total - 8 * KeyLength - 7 * ValueLength];
+
+        // JSON needs six bytes for this character.
+        Change(lengths.Index().Aggregate(
+            new SettingsChange(), (change, value) => change.Set($"{value.Index}".PadRight(KeyLength, 'k'), new('<', value.Item))));
+
+        var stored = test.Call(process, (RaftSettings settings) => settings.ReadAsync());
+        Assert.Equal(Total, stored.Sum(setting => setting.Key.Length + setting.Value.Length));
+    }
+
+    [Fact]
     public void Change_above_the_total_limit_changes_nothing()
     {
         var large = Enumerable.Range(0, 8).Aggregate(new SettingsChange(), (change, i) => change.Set($"K{i}", new('x', 16 << 10)));

@@ -45,6 +45,18 @@ public sealed class ServedRequestTests
     });
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
+    public void Node_serves_1000_clients_by_default() => Script.Play(world =>
+    {
+        world.Options = world.Options with { FrameTimeout = TimeSpan.FromHours(1) };        // scripted clients are silent
+        var server = new Cluster(world, 1).Start().Leader;
+        var clients = Enumerable.Range(0, 1_000).Select(_ => new ScriptedClient(server)).ToList();
+        world.Check(new ScriptedClient(server).Line.IsRejected(Cause.TooManyClients), "MaxClients holds");
+        foreach (var client in clients) client.Call(new() { Ping = new() });
+        world.Check(server.Transport.Clients.Count == 1_000, "All clients stay connected");
+    }, nameof(Node_serves_1000_clients_by_default), new(1, 1));
+
+    [Fact]
     public void Version_of_a_client_is_safe_to_log() => Script.Play(world =>
     {
         var server = new Cluster(world, 1).Start().Leader;
