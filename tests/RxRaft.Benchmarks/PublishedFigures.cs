@@ -11,8 +11,9 @@ internal static class PublishedFigures
 {
     private const string Folder = "src/docs/internals", Page = $"{Folder}/benchmarks.md", FrontPage = "README.md";
 
-    /// <summary>Each prints the section with its name.</summary>
-    private static readonly string[] Benchmarks = ["service", "state", "keys", "failover", "feed", "growth", "locks", "workers"];
+    /// <summary>Each is printed by the benchmark with its name, except that <c>growth</c> prints two.</summary>
+    private static readonly string[] Sections =
+        ["service", "state", "keys", "failover", "feed", "growth", "coordination", "locks", "workers"];
 
     private static readonly Cli.Option<int?> RepsOption =
         CommandOptions.CreateNumber<int>("--reps", "Runs of each system, as deployed and at full speed (3).");
@@ -46,15 +47,16 @@ internal static class PublishedFigures
     private static async Task WriteOthersAsync(int turns, string setup)
     {
         Markdown.ReplaceSection(Page, "setup", "**The last run has not ended, so these tables are from different builds.**");
-        foreach (var name in Benchmarks)
+        foreach (var name in Sections)
         {
-            string[] options = name switch
+            string[] arguments = name switch
             {
-                "service" => ["--reps", $"{turns}"],
-                "growth" => ["--reps", $"{turns}", "--plot", $"{Folder}/growth.svg"],
-                _ => [],
+                "service" => [name, "--reps", $"{turns}"],
+                "growth" => [name, "--reps", $"{turns}", "--plot", $"{Folder}/growth.svg", "--only", "observers", "failover"],
+                "coordination" => ["growth", "--reps", $"{turns}", "--only", .. CoordinationCosts.Names, "limits"],
+                _ => [name],
             };
-            var text = await ServiceProcess.Create([name, .. options]).RunAsync();
+            var text = await ServiceProcess.Create(arguments).RunAsync();
             Console.WriteLine($"\n{text}");
             Markdown.ReplaceSection(Page, name, text);
             if (name == "service") Markdown.ReplaceSection(FrontPage, name, text);

@@ -9,21 +9,29 @@ using static RxRaft.Benchmarks.CommandOptions;
 
 namespace RxRaft.Benchmarks;
 
-/// <summary>How the cost of 100 changes a second grows with the number of observers, beside etcd's watches.</summary>
+/// <summary>How costs grow with the number of observers, beside etcd's watches, and with that of jobs, members and locks.</summary>
 internal static class GrowthBenchmark
 {
     private const string Plain = "plain query", Keyed = "with keys", Etcd = "etcd";
+    private const string Observers = "observers", Failover = "failover", Limits = "limits";
     private const int WarmUpChanges = 200, MeasuredChanges = 500;
 
     private static readonly string[] Systems = [Keyed, Plain, Etcd];
     private static readonly int[] Sizes = [100, 2_000, 10_000, 100_000];
+    private static readonly string[] Sections = [Observers, Failover, .. CoordinationCosts.Names, Limits];
 
     private static readonly Cli.Option<int?> RepsOption = CreateNumber<int>("--reps", "Runs of each system at each size (3).");
     private static readonly Cli.Option<string> PlotOption = CreateText("--plot", "The SVG file to write (growth.svg).");
-    private static readonly Cli.Option<bool> FailoverOption = CreateFlag("--only-failover", "Measure only the loss of the leader.");
+
+    private static readonly Cli.Option<string[]> OnlyOption = new("--only")
+    {
+        HelpName = "names",
+        Description = $"Measure only some of these: {string.Join(", ", Sections)}.",
+        AllowMultipleArgumentsPerToken = true,
+    };
 
     public static Cli.Command CreateCommand() =>
-        new Cli.Command("growth", "Up to 100,000 observers against etcd's watches.") { RepsOption, PlotOption, FailoverOption }
+        new Cli.Command("growth", "Many observers, jobs, members and locks, up to their limits.") { RepsOption, PlotOption, OnlyOption }
             .RunsAsync(RunAsync);
 
     private static async Task RunAsync(Cli.ParseResult input)
@@ -31,10 +39,19 @@ internal static class GrowthBenchmark
         var (reps, plot) = (input.GetValue(RepsOption) ?? 3, Path.GetFullPath(input.GetValue(PlotOption) ?? "growth.svg"));
         if (!Directory.Exists(Path.GetDirectoryName(plot))) throw new UsageException($"The folder of {plot} does not exist");
 
-        using var bank = new ObservedBank(accounts: Sizes[^1]);
-        await bank.StartAsync();
-        if (!input.GetValue(FailoverOption)) await ReportCostsAsync(bank, reps, plot);
-        await ReportFailoversAsync(bank, reps);
+        var chosen = input.GetValue(OnlyOption) is [_, ..] names ? [.. names.SelectMany(name => name.Split(','))] : Sections;
+        if (chosen.Except(Sections).FirstOrDefault() is { } unknown) throw new UsageException($"--only does not know '{unknown}'");
+
+        if (chosen.Contains(Observers) || chosen.Contains(Failover))
+        {
+            using var bank = new ObservedBank(accounts: Sizes[^1]);
+            await bank.StartAsync();
+            if (chosen.Contains(Observers)) await ReportCostsAsync(bank, reps, plot);
+            if (chosen.Contains(Failover)) await ReportFailoversAsync(bank, reps);
+        }
+
+        if (chosen.Intersect(CoordinationCosts.Names).Any()) Console.WriteLine($"\n{await CoordinationCosts.MeasureAsync(chosen, reps)}");
+        if (chosen.Contains(Limits)) Console.WriteLine($"\n{await CoordinationLimits.RunAsync()}");
     }
 
     private static async Task ReportCostsAsync(ObservedBank bank, int reps, string plot)

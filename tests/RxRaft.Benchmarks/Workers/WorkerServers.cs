@@ -3,15 +3,18 @@ using System.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 
 namespace RxRaft.Benchmarks;
 
 /// <summary>Three processes with the part of the workers, default settings and the default garbage collector.</summary>
 /// <param name="hasBank">Whether they also serve the bank.</param>
-internal sealed class WorkerServers(bool hasBank = false) : ProcessCluster("RxRaft")
+/// <param name="hasLocks">Whether they also have the part of the locks.</param>
+internal sealed class WorkerServers(bool hasBank = false, bool hasLocks = false) : ProcessCluster("RxRaft")
 {
-    private const string NodeCommand = "workers-node", HeapRequest = "heap";
+    private const string NodeCommand = "workers-node", HeapRequest = "heap", ReadyRequest = "ready";
 
     public string[] Addresses => [.. NodeIds.Select(id => $"127.0.0.1:{GetPeerPort(id)}")];
 
@@ -20,10 +23,12 @@ internal sealed class WorkerServers(bool hasBank = false) : ProcessCluster("RxRa
     {
         var id = new Cli.Argument<int>("id");
         var directory = new Cli.Argument<string>("directory");
-        var bank = new Cli.Argument<bool>("bank");
+        var (bank, locks) = (new Cli.Argument<bool>("bank"), new Cli.Argument<bool>("locks"));
         var addresses = new Cli.Argument<string[]>("addresses");
-        return new Cli.Command(NodeCommand) { Hidden = true, Arguments = { id, directory, bank, addresses } }.RunsAsync(input =>
-            RunNodeAsync(input.GetValue(id), input.GetRequiredValue(directory), input.GetValue(bank), input.GetRequiredValue(addresses)));
+        return new Cli.Command(NodeCommand) { Hidden = true, Arguments = { id, directory, bank, locks, addresses } }.RunsAsync(input =>
+            RunNodeAsync(
+                input.GetValue(id), input.GetRequiredValue(directory), input.GetValue(bank), input.GetValue(locks),
+                input.GetRequiredValue(addresses)));
     }
 
     public override async Task<(bool IsLeader, string View)> GetStatusAsync(int id, CancellationToken cancellationToken)
@@ -36,6 +41,17 @@ internal sealed class WorkerServers(bool hasBank = false) : ProcessCluster("RxRa
     public async Task<long> MeasureHeapAsync(int id) =>
         long.Parse(await GetProcess(id).RequestAsync(HeapRequest), CultureInfo.InvariantCulture);
 
+    /// <summary>Returns whether no health check of a node fails. A node with all entries may still be applying them.</summary>
+    public async Task<bool> IsReadyAsync(int id) => bool.Parse(await GetProcess(id).RequestAsync(ReadyRequest));
+
+    /// <summary>Stops a node as a deployment does: it first hands its leadership over.</summary>
+    public async Task StopNodeAsync(int id)
+    {
+        GetProcess(id).CloseInput();
+        await GetProcess(id).WaitForExit();
+        KillNode(id);
+    }
+
     /// <summary>Returns a builder with the settings of a client of these servers in its section <c>Raft</c>.</summary>
     public HostApplicationBuilder CreateClientBuilder()
     {
@@ -47,25 +63,36 @@ internal sealed class WorkerServers(bool hasBank = false) : ProcessCluster("RxRa
     }
 
     protected override TestProcess StartProcess(int id, string dataDirectory) =>
-        StartServer(ServiceProcess.Create([NodeCommand, $"{id}", RootDirectory, $"{hasBank}", .. Addresses]));
+        StartServer(ServiceProcess.Create([NodeCommand, $"{id}", RootDirectory, $"{hasBank}", $"{hasLocks}", .. Addresses]));
 
-    private static async Task RunNodeAsync(int id, string directory, bool hasBank, string[] addresses)
+    private static async Task RunNodeAsync(int id, string directory, bool hasBank, bool hasLocks, string[] addresses)
     {
         var builder = ServiceProcess.CreateNodeBuilder(id, directory, addresses);
         var section = builder.Configuration.GetSection("Raft");
-        if (hasBank) builder.Services.AddRaft(section, new Bank()).ServeClients(BankQueries.All).AddWorkers();
-        else builder.Services.AddRaft(section).AddWorkers();
+        var raft = hasBank
+            ? builder.Services.AddRaft(section, new Bank()).ServeClients(BankQueries.All)
+            : builder.Services.AddRaft(section);
+        raft.AddWorkers();
+        if (hasLocks) raft.AddLocks();
+        builder.Services.AddHealthChecks().AddRaft();
+        builder.Logging.AddFilter(typeof(HealthCheckService).Namespace, LogLevel.None);     // a starting node fails them, as expected
         using var host = builder.Build();
         await host.StartAsync();
         var node = host.Services.GetRequiredService<RaftNode>();
         await Task.Factory.StartNew(Answer, TaskCreationOptions.LongRunning);
+        await host.StopAsync();
 
         void Answer()
         {
             while (Console.ReadLine() is { } request)
-                Console.WriteLine(request == HeapRequest
-                    ? $"{GC.GetTotalMemory(forceFullCollection: true)}"
-                    : $"{node.State.LeaderId.IfNone(default(NodeId)).Value} {node.State.Log.LastIndex.Value}");
+                Console.WriteLine(request switch
+                {
+                    HeapRequest => $"{GC.GetTotalMemory(forceFullCollection: true)}",
+                    ReadyRequest => $"{CheckHealthAsync().GetAwaiter().GetResult().Status != HealthStatus.Unhealthy}",
+                    _ => $"{node.State.LeaderId.IfNone(default(NodeId)).Value} {node.State.Log.LastIndex.Value}",
+                });
         }
+
+        Task<HealthReport> CheckHealthAsync() => host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync();
     }
 }
