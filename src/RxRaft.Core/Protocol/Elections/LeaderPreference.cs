@@ -51,6 +51,7 @@ internal static class LeaderPreference
         {
             IsChosen = preference.IsChosen && leader == state.Self,
             ToleratesStallsUntil = preference.ToleratesStallsUntil,
+            IsStallRepeated = preference.IsStallRepeated,
         };
         return (state with { Preference = updated }).ClearAlarm(AlarmKind.NoLeaderWork);
     }

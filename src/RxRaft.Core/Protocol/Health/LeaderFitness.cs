@@ -22,10 +22,14 @@ internal static class LeaderFitness
     private static readonly TimeSpan StallMemory = TimeSpan.FromMinutes(10);
 
     /// <summary>Applies an input that may begin a stall. A node that has handed over keeps the lead while such stalls recur.</summary>
-    public static Transition NoteStall(NodeState before, Transition step) =>
-        before.Now < before.Preference.ToleratesStallsUntil && HasLeaderOnlyStall(step.State) && !HasLeaderOnlyStall(before)
-            ? step.Then(state => TolerateStalls(state).ToTransition())
-            : step;
+    public static Transition NoteStall(NodeState before, Transition step)
+    {
+        if (!HasLeaderOnlyStall(step.State) || HasLeaderOnlyStall(before)) return step;
+
+        var isRepeated = before.Now < before.Preference.ToleratesStallsUntil;
+        var noted = step.State with { Preference = step.State.Preference with { IsStallRepeated = isRepeated } };
+        return step.Then(_ => (isRepeated ? TolerateStalls(noted) : noted).ToTransition());
+    }
 
     /// <summary>Returns the worst impairment of the node itself.</summary>
     public static Impairment GetImpairment(NodeState state) =>
@@ -52,7 +56,8 @@ internal static class LeaderFitness
         if (!IsFitter(state, leader, impairment, follower, reply.Applied)) return state.ToTransition();
 
         var isLeaderOnly = IsLeaderOnlyStall(state, impairment);
-        if (isLeaderOnly && state.Now < state.Preference.ToleratesStallsUntil) return state.ToTransition();
+        var isTolerated = state.Preference.IsStallRepeated && state.Now < state.Preference.ToleratesStallsUntil;
+        if (isLeaderOnly && isTolerated) return state.ToTransition();
 
         return (isLeaderOnly ? TolerateStalls(state) : state)
             .WithReason(new Reason.LeaderImpaired(state.Self, follower, Describe(state, impairment)))

@@ -58,6 +58,15 @@ public sealed class LeaderFitnessTests
         Assert.Equal((true, false), (StartsTransfer(first), StartsTransfer(Report(again, applied: 1))));
     }
 
+    [Fact]
+    public void Node_that_leads_again_while_the_same_run_is_stuck_hands_over_again()
+    {
+        var stuck = Leader.Process(Stuck).State;
+        var first = Report(stuck, applied: 1);
+
+        Assert.True(StartsTransfer(Report(stuck with { Preference = first.State.Preference }, applied: 1)));
+    }
+
     [Theory]
     [InlineData(1, true), InlineData(0, false)]
     public void Stall_that_recurs_within_ten_minutes_is_tolerated_for_ten_more(int secondsLeft, bool isTolerated)
