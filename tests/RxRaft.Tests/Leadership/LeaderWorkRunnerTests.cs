@@ -151,9 +151,12 @@ public sealed class LeaderWorkRunnerTests
         });
         harness.BecomeLeader();
 
-        harness.AdvanceBy(200);
-        harness.AnswerHeartbeat();
-        harness.AdvanceBy(1);
+        for (var round = 0; round < 6; round++)     // the backoff of a second outlasts each lease
+        {
+            harness.AdvanceBy(200);
+            harness.AnswerHeartbeat();
+            harness.AdvanceBy(1);
+        }
 
         Assert.Equal(2, runs.Count);
         Assert.False(call.IsCompleted || harness.Node.Completion.IsCompleted);

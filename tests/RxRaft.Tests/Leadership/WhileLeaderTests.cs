@@ -102,7 +102,7 @@ public sealed class WhileLeaderTests
         });
         harness.BecomeLeader();
 
-        LoseAndRegainLease();
+        for (var round = 0; round < 6; round++) LoseAndRegainLease();      // the backoff of a second outlasts each lease
 
         Assert.Empty(events);
         Assert.Equal(2, runCount);

@@ -15,7 +15,7 @@ public sealed class CertificateMonitorTests : IDisposable
     private readonly ShiftedClock clock = new();
     private readonly TlsAuthenticator tls;
     private readonly CertificateMonitor monitor;
-    private Map<AlarmKind, string> alarms;
+    private HashMap<AlarmKind, string> alarms;
 
     public CertificateMonitorTests()
     {
