@@ -80,12 +80,6 @@ internal sealed class DataEndpoints(RaftOperations operations, RaftSettings? set
         return await new RaftEndpoints(operations).GetStatus(aborted).ConfigureAwait(false);
     }
 
-    public async Task<IResult> ForgetJob(string name, CancellationToken aborted)
-    {
-        await operations.ForgetJobAsync(name, aborted).ConfigureAwait(false);
-        return await new RaftEndpoints(operations).GetStatus(aborted).ConfigureAwait(false);
-    }
-
     private static IEnumerable<Setting> ToSettings(Dictionary<string, string?>? values) =>
         (values ?? []).Select(pair => new Setting(pair.Key, pair.Value));
 

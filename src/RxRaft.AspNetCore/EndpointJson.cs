@@ -10,6 +10,8 @@ namespace RxRaft.AspNetCore;
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web, GenerationMode = JsonSourceGenerationMode.Metadata)]
 [JsonSerializable(typeof(ClusterStatus))]
 [JsonSerializable(typeof(IEnumerable<PartReport>))]
+[JsonSerializable(typeof(IEnumerable<JobStatus>))]
+[JsonSerializable(typeof(JobStatus))]
 [JsonSerializable(typeof(IEnumerable<SettingsHistoryEntry>))]
 [JsonSerializable(typeof(ImmutableSortedDictionary<string, string>))]
 [JsonSerializable(typeof(AddMemberRequest))]

@@ -78,7 +78,9 @@ public static class RaftEndpointRouteBuilderExtensions
         var restricted = all.MapGroup("").AddEndpointFilter(PolicyFilter.Create(app.ServiceProvider, options.OperatorPolicy))
             .AddEndpointFilter(new AuditLog(app.ServiceProvider.GetRequiredService<ILoggerFactory>()));
         var data = new DataEndpoints(operations, app.ServiceProvider.GetService<RaftSettings>());
-        MapData(data, all, restricted, PolicyFilter.Create(app.ServiceProvider, options.PartsPolicy));
+        var partsPolicy = PolicyFilter.Create(app.ServiceProvider, options.PartsPolicy);
+        MapData(data, all, restricted, partsPolicy);
+        MapJobs(new(operations), all, restricted, partsPolicy);
         restricted.MapPut("members/{id}", endpoints.AddMember).Accepts<AddMemberRequest>(isOptional: true, "application/json", "*/*")
             .Describe("AddRaftMember", "Adds a running node as a voter or learner, or changes its address.", 400, 409, 504);
         restricted.MapDelete("members/{id}", endpoints.RemoveMember)
@@ -246,6 +248,20 @@ public static class RaftEndpointRouteBuilderExtensions
     private static bool StartsOnlyWithQuorum(IServiceProvider services) =>
         services.GetKeyedService<RaftPart>(SiloKey) is not null || services.GetService<SettingsProvider>() is not null;
 
+    private static void MapJobs(JobEndpoints jobs, RouteGroupBuilder all, RouteGroupBuilder restricted, PolicyFilter partsPolicy)
+    {
+        all.MapGet("jobs", jobs.GetJobs).AddEndpointFilter(partsPolicy).WithName("GetRaftJobs")
+            .WithSummary("Lists the scheduled jobs, each with the latest record of its history.").Produces<JobStatus[]>();
+        all.MapGet("jobs/{name}", jobs.GetJob).AddEndpointFilter(partsPolicy).WithName("GetRaftJob")
+            .WithSummary("Describes one job, with its history.").Produces<JobStatus>().ProducesProblem(409);
+        restricted.MapPut("jobs/{name}/run", jobs.Run).Describe("RunRaftJob", "Runs a job now.", 409, 504);
+        restricted.MapPut("jobs/{name}/pause", jobs.Pause).Describe("PauseRaftJob", "Pauses a job.", 409, 504);
+        restricted.MapDelete("jobs/{name}/pause", jobs.Resume).Describe("ResumeRaftJob", "Ends the pause of a job.", 409, 504);
+        restricted.MapPut("jobs/{name}/skipped/{occurrence}", jobs.Skip)
+            .Describe("SkipRaftJob", "Skips the current or the next occurrence of a job.", 400, 409, 504);
+        restricted.MapDelete("jobs/{name}", jobs.Remove).Describe("RemoveRaftJob", "Removes a job that no process has any more.", 409, 504);
+    }
+
     private static void MapData(DataEndpoints data, RouteGroupBuilder all, RouteGroupBuilder restricted, PolicyFilter partsPolicy)
     {
         all.MapGet("parts", data.GetParts).AddEndpointFilter(partsPolicy).WithName("GetRaftParts")
@@ -255,8 +271,6 @@ public static class RaftEndpointRouteBuilderExtensions
             .Produces<System.IO.Stream>(contentType: "application/octet-stream").ProducesProblem(409);
         restricted.MapPut("revocation", data.RevokeLease).Accepts<RevokeRequest>("application/json", "*/*")
             .Describe("RevokeRaftLease", "Revokes one lock, or the lease of a worker's process.", 400, 409, 504);
-        restricted.MapDelete("jobs/{name}", data.ForgetJob)
-            .Describe("ForgetRaftJob", "Removes what the cluster remembers of a job.", 409, 504);
         restricted.MapGet("settings", data.GetSettings).WithName("GetRaftSettings")
             .WithSummary("Reads all settings.").Produces<Dictionary<string, string>>().ProducesProblem(409);
         restricted.MapPatch("settings", data.ChangeSettings).Accepts<ChangeSettingsRequest>("application/json", "*/*")

@@ -4,7 +4,7 @@ using System.Threading.Tasks;
 
 namespace RxRaft.Hosting;
 
-/// <summary>What operators can do with leases, jobs and settings. Nothing here checks permissions: the caller must.</summary>
+/// <summary>What operators can do with leases and settings. Nothing here checks permissions: the caller must.</summary>
 public static class CoordinationOperations
 {
     /// <summary>Ends one lock, or the lease of a worker's process, such as one that hangs. <c>rxraft parts</c> shows the ids.</summary>
@@ -30,21 +30,6 @@ public static class CoordinationOperations
         if (!await revocation.ConfigureAwait(false))
             throw new RaftRequestException(
                 RequestFailure.Rejected, $"The part '{name}' has no lease {lease}: it may have ended, so look at the parts again");
-    }
-
-    /// <summary>Removes what the cluster remembers of a job: its last run, an occurrence that is due, and its alarm.</summary>
-    /// <param name="operations">Those of any node.</param>
-    /// <param name="name">As it was passed to <c>AddJob</c>.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <exception cref="RaftRequestException">The request has failed, or there is no such job.</exception>
-    /// <remarks>It cancels a running attempt. A process that still has the job adds it again, for the next occurrence.</remarks>
-    public static async Task ForgetJobAsync(this RaftOperations operations, string name, CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(operations);
-        ArgumentNullException.ThrowIfNull(name);
-        var command = new WorkerCommand.ForgetJob(JobState.GroupPrefix + name);
-        var result = await operations.ProposeAsync(WorkersPart.Instance, command, cancellationToken).ConfigureAwait(false);
-        if (result.Problem.Case is string problem) throw new RaftRequestException(RequestFailure.Rejected, problem);
     }
 
     internal static async Task<SettingsState> ReadSettingsAsync(this RaftOperations operations, CancellationToken cancellationToken)

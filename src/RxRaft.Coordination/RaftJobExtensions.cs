@@ -35,16 +35,15 @@ public static class RaftJobExtensions
     /// <typeparam name="T">Resolved anew for each attempt. Registered as scoped unless the application has done that before.</typeparam>
     /// <param name="builder">From <c>AddRaft</c> or <c>AddRaftClient</c>.</param>
     /// <param name="name">Identifies the job in the cluster. 1 to 64 ASCII letters, digits, dots, hyphens and underscores.</param>
-    /// <param name="cron">Minute, hour, day, month and weekday, as Cronos reads them. With six fields, the first is seconds.</param>
+    /// <param name="cron">
+    /// Minute, hour, day, month and weekday, as Cronos reads them. With six fields, the first is seconds. What Unix cron, Quartz and Cronos
+    /// read in different ways is refused, such as a day together with a weekday.
+    /// </param>
     /// <param name="timeZone">
     /// By default UTC. A time that the clocks skip is due when they jump. A time that they repeat is due once, unless the second, minute or
     /// hour is <c>*</c>, a range or a step.
     /// </param>
-    /// <param name="maxDuration">
-    /// If an occurrence is not completed this long after its first attempt began, <see cref="WorkerAlarms.JobOverdue"/> is raised. The run
-    /// continues. By default the time to the next occurrence, but at least a minute and at most an hour.
-    /// </param>
-    /// <param name="configure">Sets a progress timeout or a health check for each attempt. Called at once.</param>
+    /// <param name="configure">Sets retries, deadlines, a progress timeout or a health check. Called at once.</param>
     /// <exception cref="ArgumentException">An argument is invalid, or the name was already used in this process.</exception>
     /// <remarks>
     /// Runs do not overlap, unless a process is paused beyond its lease or ignores its token: so let your store check the fencing token.
@@ -52,28 +51,32 @@ public static class RaftJobExtensions
     /// every node needs too.
     /// </remarks>
     public static RaftClusterBuilder AddJob<[DynamicallyAccessedMembers(PublicConstructors)] T>(
-        this RaftClusterBuilder builder, string name, string cron, TimeZoneInfo? timeZone = null, TimeSpan? maxDuration = null,
-        Action<WorkOptions>? configure = null)
+        this RaftClusterBuilder builder, string name, string cron, TimeZoneInfo? timeZone = null, Action<JobOptions>? configure = null)
         where T : class, IScheduledJob
     {
         ArgumentNullException.ThrowIfNull(cron);
-        var schedule = new JobSchedule(name, cron, timeZone ?? TimeZoneInfo.Utc, maxDuration);
-        var options = WorkOptions.Create(configure);
+        var (schedule, options) = (JobSchedule.Parse(name, cron, timeZone ?? TimeZoneInfo.Utc), WorkOptions.Create(configure));
+        var problem = options.GracePeriod is { Ticks: < 0 } or { TotalDays: > 1 }
+            ? $"set {nameof(options.GracePeriod)} between 0 and 1 day"
+            : JobDefinition.Create(schedule, options).FindProblem();
+        if (problem is not null) throw new ArgumentException($"The job '{name}' is invalid: {problem}", nameof(configure));
+
         return AddGroup<T>(
             builder, JobState.GroupPrefix, name, (services, group) => SingletonHost.ForJob<T>(services, group, schedule, options));
     }
 
-    /// <inheritdoc cref="AddJob{T}(RaftClusterBuilder, string, string, TimeZoneInfo, TimeSpan?, Action{WorkOptions})"/>
+    /// <inheritdoc cref="AddJob{T}(RaftClusterBuilder, string, string, TimeZoneInfo, Action{JobOptions})"/>
     public static RaftBuilder AddJob<[DynamicallyAccessedMembers(PublicConstructors)] T>(
-        this RaftBuilder builder, string name, string cron, TimeZoneInfo? timeZone = null, TimeSpan? maxDuration = null,
-        Action<WorkOptions>? configure = null)
-        where T : class, IScheduledJob => (RaftBuilder)AddJob<T>((RaftClusterBuilder)builder, name, cron, timeZone, maxDuration, configure);
+        this RaftBuilder builder, string name, string cron, TimeZoneInfo? timeZone = null, Action<JobOptions>? configure = null)
+        where T : class, IScheduledJob => (RaftBuilder)AddJob<T>((RaftClusterBuilder)builder, name, cron, timeZone, configure);
 
     private static RaftClusterBuilder AddGroup<[DynamicallyAccessedMembers(PublicConstructors)] T>(
         RaftClusterBuilder builder, string prefix, string name, Func<IServiceProvider, string, SingletonHost> create)
         where T : class
     {
-        if (name is not { Length: > 0 and <= 64 } || !name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '-' or '_'))
+        // Dots alone could not be part of a URL, so no operator could reach that job.
+        if (name is not { Length: <= 64 } || name.Trim('.') is ""
+            || !name.All(one => char.IsAsciiLetterOrDigit(one) || one is '.' or '-' or '_'))
             throw new ArgumentException($"The name is '{name}': use 1 to 64 ASCII letters, digits, '.', '-' and '_'", nameof(name));
 
         var services = builder.AddWorkers().Services;

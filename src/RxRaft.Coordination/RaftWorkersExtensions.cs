@@ -39,7 +39,8 @@ public static class RaftWorkersExtensions
 
     private static void ConfigureNode(RaftPartBuilder<WorkerTable, WorkerCommand, WorkerResult> part) => part
         .AddAlarm(WorkerAlarms.PartitionsUnserved, WorkerMonitor.DescribeUnserved)
-        .AddAlarm(WorkerAlarms.JobOverdue, tables => tables.Select(JobTable.DescribeOverdue))
+        .AddAlarm(WorkerAlarms.JobOverdue, tables => tables.Select(JobMonitor.DescribeOverdue))
+        .AddAlarm(WorkerAlarms.JobFailing, tables => tables.Select(JobMonitor.DescribeFailing))
         .AddDrain(node => new WorkerCommand.Drain(node.Value), (table, node) => table.IsDrained(node));
 
     private static RaftWorkers CreateWorkers(IServiceProvider provider)
@@ -54,6 +55,7 @@ public static class RaftWorkersExtensions
         {
             Work = process.Work,
             HealthChecks = new(provider, process),
+            Jobs = new(provider.GetService<IMeterFactory>()),
             Host = provider.GetService<RaftHost>(),
             Failures = provider.GetService<IMeterFactory>()?.Create(RaftMetrics.MeterName).CreateCounter<long>(
                 "rxraft.workers.failures", "{run}", "Runs on partitions that have failed in this process, by rxraft.workers.group"),
@@ -69,6 +71,9 @@ public static class RaftWorkersExtensions
             meters.Create(RaftMetrics.MeterName).CreateObservableUpDownCounter(
                 "rxraft.workers.partitions", () => WorkerMonitor.Measure(node), "{partition}",
                 "On the leader: partitions by rxraft.workers.group and rxraft.workers.state: working, stopping, failing, stuck or unowned");
+            meters.Create(RaftMetrics.MeterName).CreateObservableCounter(
+                "rxraft.jobs.occurrences", () => JobMonitor.Measure(node), "{occurrence}",
+                "On the leader: occurrences that have ended, by rxraft.jobs.name and rxraft.jobs.outcome: completed, given_up or skipped");
             return Task.CompletedTask;
         }
 

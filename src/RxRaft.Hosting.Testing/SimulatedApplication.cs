@@ -49,7 +49,11 @@ internal sealed class SimulatedApplication : IProcessEnvironment, IDisposable
 
     TimeProvider IProcessEnvironment.Time => Process.Time;
 
+    DateTimeOffset IProcessEnvironment.WallClock => Clock.Now;
+
     WorkTracker IProcessEnvironment.Work => Work;
+
+    TimeSpan? IProcessEnvironment.ShutdownTimeout => ShutdownTimeout;
 
     INetwork IProcessEnvironment.Network => Sockets;
 

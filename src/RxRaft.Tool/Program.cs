@@ -34,7 +34,7 @@ internal static class Program
             ChangeCommands.CreateBootstrap(),
             CertsCommand.Create(),
             DataCommands.CreateParts(), DataCommands.CreateRevoke(), SettingsCommands.Create(), DataCommands.CreateState(),
-            DataCommands.CreateForgetJob(),
+            JobCommands.Create(),
             new Option<bool>(Output.JsonOption) { Description = "Print JSON instead of text.", Recursive = true },
             new HelpOption("--help", "-h"),
             new VersionOption(),

@@ -1,9 +1,11 @@
 using System.Collections.Generic;
 using System.Net;
 using System.Text.RegularExpressions;
+using System.Threading;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using RxRaft.Hosting;
 
 namespace RxRaft.Browser;
 
@@ -31,6 +33,25 @@ public sealed class DashboardTests(PublishedSite site) : PageTest(site)
         await AssertAccessibleAsync("dashboard");
     }
 
+    [Fact]
+    public async Task Timeline_shows_how_the_occurrences_of_each_job_have_ended()
+    {
+        var app = apps[new(1)] = CreateNode(new(1), FreePorts.GetEndPoints(1), raft => raft
+            .AddJob<Import>("import", "* * * * * *", configure: job => job.MaxAttempts = 1)
+            .AddJob<Import>("invoices", "0 3 29 2 *"));
+        await app.StartAsync();
+        await Page.GotoAsync(app.Urls.Single() + "/raft/dashboard");
+        var import = Page.Locator("#jobs [data-job=import]");
+
+        await Expect(import.Locator("rect.completed").First).ToBeVisibleAsync();
+        await Expect(import.Locator("rect.given-up title").First).ToContainTextAsync("failed with FormatException");
+        await Expect(import.Locator("rect.skipped").First).ToBeVisibleAsync();
+
+        await app.Services.GetRequiredService<RaftOperations>().PauseJobAsync("invoices", "<ada>");
+        await Expect(Page.Locator("#jobs [data-job=invoices] .state")).ToContainTextAsync("paused by <ada>");
+        await AssertAccessibleAsync("jobs");
+    }
+
     public override async Task DisposeAsync()
     {
         try
@@ -43,7 +64,7 @@ public sealed class DashboardTests(PublishedSite site) : PageTest(site)
         }
     }
 
-    private static WebApplication CreateNode(NodeId id, Dictionary<NodeId, IPEndPoint> addresses)
+    private static WebApplication CreateNode(NodeId id, Dictionary<NodeId, IPEndPoint> addresses, Action<RaftBuilder>? add = null)
     {
         var builder = WebApplication.CreateSlimBuilder(
         [
@@ -52,9 +73,24 @@ public sealed class DashboardTests(PublishedSite site) : PageTest(site)
             .. addresses.Select(peer => $"Raft:Peers:{peer.Key.Value}={peer.Value}"),
         ]);
         builder.Logging.ClearProviders();
-        builder.Services.AddRaft(builder.Configuration.GetSection("Raft"), KeyValueStateMachine.Instance);
+        var raft = builder.Services.AddRaft(builder.Configuration.GetSection("Raft"), KeyValueStateMachine.Instance);
+        add?.Invoke(raft);
+        builder.Services.AddAuthorizationBuilder().AddPolicy("all", policy => policy.RequireAssertion(_ => true));
         var app = builder.Build();
-        app.MapRaftDashboard();
+        app.MapRaftDashboard(new() { PartsPolicy = "all" });
         return app;
+    }
+
+    /// <summary>Of five runs, one fails, and one takes so long that the next is missed.</summary>
+    private sealed class Import : IScheduledJob
+    {
+        private static int runs;
+
+        public Task ExecuteAsync(JobRun run, CancellationToken cancellationToken) => (Interlocked.Increment(ref runs) % 5) switch
+        {
+            2 => throw new FormatException(),
+            3 => Task.Delay(2_200, cancellationToken),
+            _ => Task.CompletedTask,
+        };
     }
 }

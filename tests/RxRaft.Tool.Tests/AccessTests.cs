@@ -72,11 +72,11 @@ public sealed class AccessTests : IAsyncLifetime
 
         await settings.ChangeAsync(new SettingsChange().Set("Mail:Host", "private-1").By("ada"));
         (await RunAsAsync("ada", "settings", "set", "Mail:Port=private-2")).Succeeds();
-        (await RunAsAsync("ada", "forget-job", "none")).Fails(ExitCode.Refused, "There is no job 'none'");
+        (await RunAsAsync("ada", "jobs", "pause", "none")).Fails(ExitCode.Refused, "There is no job 'none'");
 
         await WaitForLogAsync("shop (ada) has changed these settings, in revision 1: Mail:Host");
         await WaitForLogAsync("ada at 127.0.0.1 has requested PATCH /raft/settings Mail:Port: done");
-        await WaitForLogAsync("ada at 127.0.0.1 has requested DELETE /raft/jobs/none: refused");
+        await WaitForLogAsync("ada at 127.0.0.1 has requested PUT /raft/jobs/none/pause: refused");
         Assert.DoesNotContain("private-", Log);
     }
 

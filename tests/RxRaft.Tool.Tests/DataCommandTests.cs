@@ -89,6 +89,26 @@ public sealed class DataCommandTests(DataCommandTests.Service service) : IClassF
     }
 
     [Fact]
+    public async Task Job_is_listed_paused_run_by_hand_and_skipped()
+    {
+        await Replicas.WaitUntil(async () => (await Run("jobs")).Output.Contains("waiting", StringComparison.Ordinal));
+        (await Run("jobs", "pause", "report")).Succeeds("Paused 'report'");
+        Assert.Matches(@"^report +0 3 29 2 \* +UTC +\S+-02-29T03:00:00Z +- +paused by an operator at 127", (await Run("jobs")).Lines[1]);
+
+        (await Run("jobs", "run", "report")).Succeeds();
+        await Replicas.WaitUntil(async () => (await Run("jobs", "history", "report")).Lines.Length == 3);
+        Assert.Matches(@"completed, manual run by an operator at 127.0.0.1 +1 ", (await Run("jobs", "history", "report")).Lines[2]);
+
+        (await Run("jobs", "resume", "report")).Succeeds();
+        (await Run("jobs", "skip", "report")).Fails(ExitCode.Usage, "rxraft jobs skip report 20");
+        (await Run("jobs", "skip", "report", "2001-01-01")).Fails(ExitCode.Refused, "only its current or its next occurrence");
+        (await Run("jobs", "skip", "report", Regex.Match((await Run("jobs")).Output, @"\S+Z").Value)).Succeeds();
+        (await Run("jobs")).Succeeds("waiting, will skip");
+        (await Run("jobs", "remove", "report")).Fails(ExitCode.Refused, "still has the job 'report'");
+        (await Run("jobs", "history", "other")).Fails(ExitCode.Refused, "There is no job 'other'");
+    }
+
+    [Fact]
     public async Task Wrong_part_or_lease_is_named()
     {
         var unknown = $"{Guid.Empty}/1";
@@ -112,6 +132,8 @@ public sealed class DataCommandTests(DataCommandTests.Service service) : IClassF
     [Theory]
     [InlineData("state")]
     [InlineData("parts")]
+    [InlineData("jobs"), InlineData("jobs history report"), InlineData("jobs run report"), InlineData("jobs pause report")]
+    [InlineData("jobs resume report"), InlineData("jobs skip report 2027-01-01"), InlineData("jobs remove report")]
     [InlineData("settings get")]
     [InlineData("settings history")]
     [InlineData("settings set Key=1")]
@@ -164,12 +186,18 @@ public sealed class DataCommandTests(DataCommandTests.Service service) : IClassF
         string[] settings = ["Cluster=data", "Id=1", $"Listen={address}", $"Peers:1={address}", "AllowInMemoryStorage=true", .. more];
         var builder = WebApplication.CreateEmptyBuilder(new() { Args = [.. settings.Select(setting => $"--Raft:{setting}")] });
         builder.WebHost.UseKestrelCore().UseUrls($"http://{FreePorts.GetEndPoint()}");
-        builder.Services.AddRouting().AddRaft(builder.Configuration.GetSection("Raft"), new Text()).AddSettings().AddWorkers();
+        builder.Services.AddRouting().AddRaft(builder.Configuration.GetSection("Raft"), new Text()).AddSettings()
+            .AddJob<Report>("report", "0 3 29 2 *");
         builder.Services.AddOptions<Limits>().BindConfiguration("Limits");
         return builder;
     }
 
     private Task<ToolRun> Run(params string[] args) => ToolRun.Run([.. args, "--url", service.Url, "--token-file", service.TokenFile]);
+
+    private sealed class Report : IScheduledJob
+    {
+        public Task ExecuteAsync(JobRun run, CancellationToken cancellationToken) => Task.CompletedTask;
+    }
 
     private sealed class Limits
     {

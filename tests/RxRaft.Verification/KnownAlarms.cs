@@ -6,5 +6,6 @@ namespace RxRaft.Verification;
 internal static class KnownAlarms
 {
     /// <summary>Those of the node, and those of the workers.</summary>
-    public static IReadOnlyList<AlarmKind> All { get; } = [.. AlarmKind.BuiltIn, WorkerAlarms.PartitionsUnserved, WorkerAlarms.JobOverdue];
+    public static IReadOnlyList<AlarmKind> All { get; } =
+        [.. AlarmKind.BuiltIn, WorkerAlarms.PartitionsUnserved, WorkerAlarms.JobOverdue, WorkerAlarms.JobFailing];
 }

@@ -34,9 +34,11 @@ internal static class DashboardEndpoints
     {
         var node = nodeServices.GetRequiredService<HostedOperators>().Handler;
         var (status, history) = await node.Status.CollectWithHistoryAsync(aborted).ConfigureAwait(false);
+        var showsParts = await maySeeParts(http).ConfigureAwait(false);
         var model = new DashboardModel(status, history, DateTimeOffset.UtcNow)
         {
-            Parts = await maySeeParts(http).ConfigureAwait(false) ? PartReports.Create(node.Node, MaxRows) : null,
+            Parts = showsParts ? PartReports.Create(node.Node, MaxRows) : null,
+            Jobs = showsParts ? [.. RaftJobOperations.GetJobs(node.Node)] : [],
             End = node.Node.Completion switch { { IsFaulted: true } => "halted", { IsCompleted: true } => "stopped", _ => null },
 
             // Relative, so that it also works behind a proxy that removes a prefix.

@@ -15,6 +15,8 @@ internal sealed record DashboardModel(ClusterStatus Status, ClusterHistory Histo
     /// <summary>The entries that a member may lack without being reported, as in <c>rxraft status</c>.</summary>
     private const int MaxLag = 10_000;
 
+    private const int MaxTimelines = 20;
+
     private static readonly Regex ExactTime = new(@"\b([0-9]+\.[0-9]+) ms\b");
 
     /// <summary><c>halted</c> or <c>stopped</c>; null while the node runs.</summary>
@@ -25,6 +27,15 @@ internal sealed record DashboardModel(ClusterStatus Status, ClusterHistory Histo
 
     /// <summary>The tables of the parts; null if the caller may not see them.</summary>
     public IReadOnlyList<PartReport>? Parts { get; init; }
+
+    /// <summary>Empty if the caller may not see the parts.</summary>
+    public IReadOnlyList<JobStatus> Jobs { get; init; } = [];
+
+    /// <summary>Those with a problem come first, so that none is hidden among many healthy ones.</summary>
+    public IEnumerable<JobTimeline> Timelines => Jobs.OrderByDescending(job => (job.IsFailing || job.IsOverdue, job.PausedBy is not null))
+        .Take(MaxTimelines).Select(job => new JobTimeline(job, Now));
+
+    public string? MoreJobs => Jobs.Count > MaxTimelines ? Invariant($"rxraft jobs lists {Jobs.Count - MaxTimelines:N0} more.") : null;
 
     public string Self => $"S{Status.Node.Id}";
 

@@ -15,9 +15,6 @@ internal static class GroupBalancer
     /// <summary>A death within this time after a member's first lifetime is early. In a crash loop, a new member waits as long.</summary>
     private static readonly TimeSpan MinUptime = TimeSpan.FromSeconds(30);
 
-    /// <summary>Longer than the five minutes that Kubernetes waits at most before a restart.</summary>
-    private static readonly TimeSpan CrashMemory = TimeSpan.FromMinutes(6);
-
     private static readonly TimeSpan AbandonedMemory = TimeSpan.FromHours(1);
 
     /// <summary>So many equal members are compared by the load of their processes. Their ids are random, so it is a fair sample.</summary>
@@ -45,7 +42,7 @@ internal static class GroupBalancer
     {
         var member = group.State.Members[id];
         group.Evict(id, Revocation.NoWork);
-        foreach (var number in member.Owned) group.Release(number);
+        foreach (var number in member.Owned) group.EndOwnership(number, hasDied);
         group.SetMember(id, member: null);
 
         var state = group.Now >= member.ProvenAt + MinUptime ? group.State with { EarlyCrashes = 0 } : group.State;
@@ -68,13 +65,22 @@ internal static class GroupBalancer
         var (number, record) = (report.Number, group.State.Records[report.Number]);
         if (report.IsReleased && record.Assignment!.Revocation is not null)
         {
-            group.Release(number);
+            group.EndOwnership(number, hasDied: false);
             return;
         }
 
         group.State = group.State with { Stuck = report.IsStuck ? group.State.Stuck.Add(number) : group.State.Stuck.Remove(number) };
         if (report.HasProgress) group.RecordProgress(number, record);
         else if (report.Error is not "" && report.Failures != record.Failure?.Count) group.RecordFailure(report, record);
+    }
+
+    /// <summary>Gives a partition to the next member that is ready. The order is that of their ids, so each one gets its turn.</summary>
+    public static void PassOn(this GroupEditor group, int number)
+    {
+        if (group.State.GetRecord(number) is not { Target: { } owner } record || owner != record.Owner) return;
+
+        var others = group.State.Receivers.Where(rank => rank.Standing == MemberStanding.Ready && rank.Id != owner).ToList();
+        if (others is not []) group.SetTarget(number, others.MinBy(rank => (rank.Id < owner, rank.Id)).Id, Revocation.Failure);
     }
 
     /// <summary>Gives targets to the free partitions, and moves as few others as it takes until shares differ by at most one.</summary>
@@ -94,7 +100,28 @@ internal static class GroupBalancer
     }
 
     private static int CountRecentCrashes(this GroupEditor group) =>
-        group.Now < group.State.LastEarlyCrash + CrashMemory ? group.State.EarlyCrashes : 0;
+        group.Now < group.State.LastEarlyCrash + CrashLoop.MaxBackoff ? group.State.EarlyCrashes : 0;
+
+    /// <summary>Releases a partition, and counts the deaths of its owners. Work that kills them may well report progress first.</summary>
+    /// <remarks>A job counts for itself, because it knows whether it was running.</remarks>
+    private static void EndOwnership(this GroupEditor group, int number, bool hasDied)
+    {
+        JobTable.LoseOwner(group.Table, group.Name, hasDied);
+        var record = group.State.Records[number];
+        var hasRun = group.Now >= record.RunsFrom;
+        if (!hasRun || !hasDied || group.Table.State.Jobs.ContainsKey(group.Name))
+        {
+            group.Release(number, deaths: hasRun ? null : record.Deaths);
+            return;
+        }
+
+        var earlier = group.Now < record.RunsFrom + CrashLoop.MaxBackoff ? record.Deaths : null;
+        var count = earlier?.Count + 1 ?? 1;
+        var (since, date) = earlier is null ? (group.Now, group.Table.Context.WallClock) : (earlier.Since, earlier.SinceDate);
+        group.Release(number, new(count, since, date, HeldUntil: group.Now + CrashLoop.GetBackoff(count)));
+        if (count >= CrashLoop.MinDeaths)
+            group.SetFailure(number, new(count, since, date, group.Now, CrashLoop.Error, record.Failure?.ReportsProgress ?? false));
+    }
 
     private static void RecordProgress(this GroupEditor group, int number, PartitionRecord record)
     {
@@ -186,6 +213,7 @@ internal static class GroupBalancer
         if (group.State.Donors.IsEmpty || group.Table.HasRunningJob(group.Name)) return;
 
         var donor = group.State.Donors.Max.Id;
+        if (group.State.Records[group.State.Members[donor].Share.Max.Number].IsSuspect) return;
         if (group.GetProcessLoad(donor) >= group.GetProcessLoad(id) + 2) group.MoveOne(donor, id);
     }
 

@@ -52,7 +52,7 @@ internal sealed class GroupEditor(WorkerEditor table, string name, GroupState st
 
         // What has moved because it failed moves last. It may fail at only one member, which would otherwise get it back again and again.
         var order = State.LastOrder + 1;
-        var after = before with { Target = target, Order = reason == Revocation.Failure ? -order : order };
+        var after = before with { Target = target, Order = reason == Revocation.Failure || before.IsSuspect ? -order : order };
         State = State with
         {
             Records = State.Records.SetItem(number, after),
@@ -95,6 +95,7 @@ internal sealed class GroupEditor(WorkerEditor table, string name, GroupState st
     public void RenewAssignment(int number)
     {
         var history = GetHistory(number, State.Records[number].Owner!.Value);
+        JobTable.LoseOwner(table, name, hasDied: false);
         UpdateAssignment(number, assignment => assignment with { Token = table.IssueToken(), History = history });
     }
 
@@ -104,12 +105,13 @@ internal sealed class GroupEditor(WorkerEditor table, string name, GroupState st
     }
 
     /// <summary>Ends the ownership of a partition, whose work has ended or has lost its lease.</summary>
-    public void Release(int number)
+    /// <param name="deaths">The new value of <see cref="PartitionRecord.Deaths"/>.</param>
+    public void Release(int number, OwnerDeaths? deaths)
     {
         var record = State.Records[number];
         State = State with
         {
-            Records = State.Records.SetItem(number, record with { Owner = null, Assignment = null }),
+            Records = State.Records.SetItem(number, record with { Owner = null, Assignment = null, Deaths = deaths }),
             Stuck = State.Stuck.Remove(number),
             OwnedCount = State.OwnedCount - 1,
         };
@@ -185,8 +187,11 @@ internal sealed class GroupEditor(WorkerEditor table, string name, GroupState st
         return after.All == 0 ? votes.Remove(number) : votes.SetItem(number, after);
     }
 
+    private TimeSpan GetDelay(PartitionRecord record) =>
+        Durations.Max(record.Failure?.GetDelay(Now) ?? default, record.Deaths?.HeldUntil - Now ?? default);
+
     private WorkHistory? GetHistory(int number, Guid owner) =>
-        State.Records[number].Failure is { } failure ? new(failure.Count, failure.GetDelay(Now), failure.ReportsProgress)
+        State.Records[number] is { Failure: { } failure } record ? new(failure.Count, GetDelay(record), failure.ReportsProgress)
         : State.Members[owner].Probe == number ? new(Failures: 0, Delay: default, ReportsProgress: false)
         : null;
 
@@ -194,7 +199,8 @@ internal sealed class GroupEditor(WorkerEditor table, string name, GroupState st
     {
         var token = table.IssueToken();
         var assignment = new Assignment(number, token, FirstToken: token, GetHistory(number, target));
-        var owned = record with { Owner = target, Assignment = assignment, Since = table.Context.WallClock };
+        var runsFrom = Now + (assignment.History?.Delay ?? default);
+        var owned = record with { Owner = target, Assignment = assignment, Since = table.Context.WallClock, RunsFrom = runsFrom };
         State = State with { Records = State.Records.SetItem(number, owned), OwnedCount = State.OwnedCount + 1 };
         Update(target, member => member with { Owned = member.Owned.Add(number) });
         table.Notify(State.Members[target].Holder);

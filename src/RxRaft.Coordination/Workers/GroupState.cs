@@ -86,9 +86,25 @@ internal sealed record PartitionRecord(Guid? Target, long Order, Guid? Owner, As
     /// <summary>The wall-clock time at which its owner has got it.</summary>
     public DateTimeOffset Since { get; init; }
 
+    /// <summary>When its work starts or has started at its latest owner, after any backoff.</summary>
+    public TimeSpan RunsFrom { get; init; }
+
+    /// <summary>Null unless its latest owner has died.</summary>
+    public OwnerDeaths? Deaths { get; init; }
+
+    /// <summary>Whether it may be what kills its owners. It then stays where it is, because a move would start the count again.</summary>
+    [JsonIgnore]
+    public bool IsSuspect => Deaths?.Count > 1;
+
     [JsonIgnore]
     public bool KeepsFailing => Failure is { Count: >= FailureStreak.FailuresToMove };
 }
+
+/// <summary>The owners of a partition that have died in a row, each soon after its work began. See <see cref="CrashLoop"/>.</summary>
+/// <param name="Since">The time of the first death.</param>
+/// <param name="SinceDate">That time on the wall clock, for operators.</param>
+/// <param name="HeldUntil">The end of the backoff.</param>
+internal sealed record OwnerDeaths(int Count, TimeSpan Since, DateTimeOffset SinceDate, TimeSpan HeldUntil);
 
 /// <summary>A <see cref="FailureStreak"/> in the replicated state. It belongs to the work, so it survives each move.</summary>
 /// <param name="SinceDate">The wall-clock time of the first failure, for operators.</param>

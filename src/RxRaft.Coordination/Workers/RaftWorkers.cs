@@ -66,6 +66,25 @@ public sealed class RaftWorkers : IDisposable
         orderby assignment.Number
         select new OwnedPartition(assignment.Number, assignment.Token, share.Member));
 
+    /// <summary>Observes how the occurrences of a job end. This process need not have the job.</summary>
+    /// <param name="job">As it was passed to <c>AddJob</c>. For a job that does not exist yet, nothing arrives.</param>
+    /// <returns>
+    /// The records that the cluster has, oldest first, and then each new one, once. They arrive on a thread of RxRaft. The cluster keeps
+    /// the latest 30, so an observer that is cut off for more records misses the earlier ones. After a restore, an occurrence can have a
+    /// second record.
+    /// </returns>
+    /// <exception cref="ArgumentException">The name is invalid.</exception>
+    public IObservable<JobRecord> ObserveJobHistory(string job)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(job);
+        Validate(JobState.GroupPrefix + job);
+        JobRecord[] none = [];
+        return services.Observe(WorkersPart.JobHistories, JobState.GroupPrefix + job, ThrowIfForbidden)
+            .Scan((Before: none, After: none), (last, history) => (last.After, history))
+            .SelectMany(change => change.After.Except(change.Before))
+            .Guard(failure => services.Logger.ObserverFailed(failure, nameof(ObserveJobHistory)));
+    }
+
     void IDisposable.Dispose() => Runner.Stop();
 
     /// <inheritdoc cref="WorkerSchedule.FindProblems"/>
@@ -76,7 +95,7 @@ public sealed class RaftWorkers : IDisposable
         .Select(one => one.Value.GetStoppingTime(services.Leases.Now)).DefaultIfEmpty().Max();
 
     /// <summary>Leaves all groups, also those that are joined later.</summary>
-    internal Task LeaveAllAsync() => Task.WhenAll(Stop().Select(group => group.DisposeAsync().AsTask()));
+    internal Task LeaveAllAsync() => Task.WhenAll(Stop().Select(group => group.LeaveForShutdownAsync()));
 
     private static void Validate(string group, int partitions = 0, string value = "")
     {

@@ -1,7 +1,7 @@
 namespace RxRaft.Hosting;
 
 /// <summary>Lets RxRaft find work that hangs, or that catches its own errors. By default, only an exception is a failure.</summary>
-public sealed class WorkOptions
+public class WorkOptions
 {
     /// <summary>
     /// A run that has not called <see cref="WorkContext.ReportProgress"/> for this time is cancelled, and counts as failed. 1 s to 30 days.
@@ -20,10 +20,10 @@ public sealed class WorkOptions
     /// </remarks>
     public string? HealthCheck { get; set; }
 
-    internal static WorkOptions Create(Action<WorkOptions>? configure)
+    internal static T Create<T>(Action<T>? configure) where T : WorkOptions, new()
     {
-        var options = new WorkOptions();
+        var options = new T();
         configure?.Invoke(options);
-        return (WorkOptions)options.MemberwiseClone();      // the caller may keep the first one
+        return (T)options.MemberwiseClone();      // the caller may keep the first one
     }
 }

@@ -11,10 +11,21 @@ public static class WorkerAlarms
     /// </remarks>
     public static readonly AlarmKind PartitionsUnserved = new(nameof(PartitionsUnserved));
 
-    /// <summary>The named job has not started within a minute of its time, or has not completed within its <c>maxDuration</c>.</summary>
+    /// <summary>The named job has not started within a minute of its time, or has not completed within its <c>MaxDuration</c>.</summary>
     /// <remarks>
-    /// Start a process that has the job, or remove the cause that its log names. If the run hangs, restart the named process. If you have
-    /// removed the job from your program, or want to give up this occurrence, run <c>rxraft forget-job</c>.
+    /// Start a process that has the job, or remove the cause that its log names. <c>rxraft jobs skip</c> cancels a run that hangs. If that
+    /// ignores its token, restart the named process. If you have removed the job from your program, run <c>rxraft jobs remove</c>.
     /// </remarks>
     public static readonly AlarmKind JobOverdue = new(nameof(JobOverdue));
+
+    /// <summary>
+    /// The named job has used up the attempts of an occurrence, or missed its deadline after it had begun. Or it has thrown three times in
+    /// 30 s or more, or three of its processes in a row have died.
+    /// </summary>
+    /// <remarks>
+    /// <c>rxraft jobs history</c> names the error and the process. Remove the cause, and wait for the next attempt, or start one with
+    /// <c>rxraft jobs run</c>. The alarm ends with the next completed run, with <c>rxraft jobs skip</c> for the failed occurrence, and
+    /// while the job is paused.
+    /// </remarks>
+    public static readonly AlarmKind JobFailing = new(nameof(JobFailing));
 }

@@ -2,11 +2,11 @@ using System.Text.Json.Serialization;
 
 namespace RxRaft.Hosting;
 
-/// <summary>A command of the <see cref="WorkerStateMachine"/>. Each may be repeated, or arrive after later ones.</summary>
+/// <summary>A command of the <see cref="WorkerStateMachine"/>. Those of processes may be repeated, or arrive late.</summary>
 [JsonDerivedType(typeof(Report), "report"), JsonDerivedType(typeof(Drain), "drain"), JsonDerivedType(typeof(Review), "review")]
 [JsonDerivedType(typeof(ForLeases), "leases")]
-[JsonDerivedType(typeof(ReadJob), "read-job"), JsonDerivedType(typeof(PlanJob), "plan-job"), JsonDerivedType(typeof(StartJob), "start-job")]
-[JsonDerivedType(typeof(CompleteJob), "complete-job"), JsonDerivedType(typeof(ForgetJob), "forget-job")]
+[JsonDerivedType(typeof(AdvanceJob), "advance-job"), JsonDerivedType(typeof(EndAttempt), "end-attempt")]
+[JsonDerivedType(typeof(SteerJob), "steer-job"), JsonDerivedType(typeof(RemoveJob), "remove-job")]
 [JsonDerivedType(typeof(ReviewJobs), "review-jobs")]
 internal abstract record WorkerCommand
 {
@@ -27,18 +27,15 @@ internal abstract record WorkerCommand
 
     public sealed record ForLeases(LeaseCommand Command) : WorkerCommand;
 
-    /// <summary>Changes nothing. It is no query, because only a command has the cluster's wall clock.</summary>
-    public sealed record ReadJob(string Group) : WorkerCommand;
+    /// <summary>Declares a job if it is new, and starts an attempt if one is due. See <see cref="JobInput.Ready"/>.</summary>
+    /// <param name="Uptime">The time since the owner's host has started. A new job counts from then, also if the cluster was down.</param>
+    public sealed record AdvanceJob(JobOwner Owner, JobDefinition Definition, TimeSpan Uptime, JobCalendar? Calendar) : WorkerCommand;
 
-    /// <summary>Adds a job, or changes its schedule.</summary>
-    public sealed record PlanJob(JobOwner Owner, string Schedule, DateTimeOffset Next) : WorkerCommand;
+    public sealed record EndAttempt(string Group, Guid Holder, AttemptReport Attempt) : WorkerCommand;
 
-    /// <summary>Begins an attempt, with a new fencing token.</summary>
-    public sealed record StartJob(JobOwner Owner, DateTimeOffset Occurrence, TimeSpan MaxDuration) : WorkerCommand;
+    public sealed record SteerJob(string Group, JobAction Action, string Author) : WorkerCommand;
 
-    public sealed record CompleteJob(JobOwner Owner, DateTimeOffset Occurrence, DateTimeOffset Next) : WorkerCommand;
-
-    public sealed record ForgetJob(string Group) : WorkerCommand;
+    public sealed record RemoveJob(string Group) : WorkerCommand;
 
     /// <summary>The command of the timer that makes jobs due and overdue.</summary>
     public sealed record ReviewJobs : WorkerCommand;
@@ -74,11 +71,11 @@ internal sealed record PartitionReport(string Group, int Number, long Token)
     public bool ReportsProgress { get; init; }
 }
 
-/// <param name="Problem">Why a whole report is refused, or a job cannot be added or removed.</param>
+/// <param name="Problem">Why a whole report is refused, or a job cannot be added or changed.</param>
 /// <param name="Leases">The result of a command for the leases; null for other commands.</param>
 /// <param name="Refusals">The members of a report that cannot join.</param>
 internal sealed record WorkerResult(
-    Option<string> Problem, LeaseResult? Leases = null, JobView? Job = null, Arr<MemberRefusal> Refusals = default)
+    Option<string> Problem, LeaseResult? Leases = null, JobAnswer? Job = null, Arr<MemberRefusal> Refusals = default)
 {
     public static readonly WorkerResult Done = new(Option<string>.None);
 }

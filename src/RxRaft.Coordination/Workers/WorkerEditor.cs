@@ -40,7 +40,7 @@ internal sealed class WorkerEditor(WorkerTable start, ApplyContext context)
 
     public int GetLoad(Guid holder) => State.Processes[holder].Load;
 
-    public bool HasRunningJob(string group) => State.Jobs.GetValueOrDefault(group) is { Attempt: not null };
+    public bool HasRunningJob(string group) => State.Jobs.GetValueOrDefault(group) is { IsRunning: true };
 
     public long IssueToken()
     {

@@ -16,6 +16,7 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
     private readonly RaftWorkers workers;
     private readonly WorkerServices services;
     private readonly WorkOptions options;
+    private Task? shutdown;
 
     internal WorkerGroup(RaftWorkers workers, string name, int partitions, GroupMember self, WorkOptions options)
     {
@@ -40,6 +41,9 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
 
     /// <summary>Emits when the member has left. Fails if its node has halted.</summary>
     internal IObservable<Unit> Left { get; }
+
+    /// <summary>Lets its work finish when the host stops. The member leaves when the task has completed.</summary>
+    internal Func<Task> FinishWork { get; set; } = () => Task.CompletedTask;
 
     /// <summary>Runs work on each partition while this member owns it. A partition moves only when its work has returned.</summary>
     /// <param name="work">
@@ -132,6 +136,18 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
 
     /// <summary>Begins to leave the group, as <see cref="DisposeAsync"/> does, but does not wait.</summary>
     public void Dispose() => workers.Runner.Leave(Self.Id);
+
+    /// <remarks>The host calls this twice, one call after the other.</remarks>
+    internal Task LeaveForShutdownAsync()
+    {
+        return shutdown ??= LeaveAsync();
+
+        async Task LeaveAsync()
+        {
+            await FinishWork().ContinueInline();
+            await DisposeAsync().AsTask().ContinueInline();
+        }
+    }
 
     /// <returns>Cancels the work.</returns>
     internal IDisposable Add(PartitionWork work) => workers.Runner.Add(Self.Id, work);

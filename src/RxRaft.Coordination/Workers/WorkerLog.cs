@@ -20,14 +20,42 @@ internal static partial class WorkerLog
         }
     }
 
+    /// <param name="failure">Null if the attempt has returned.</param>
+    public static void Write(this ILogger logger, string job, JobRun run, AttemptReport report, Exception? failure)
+    {
+        var unexpected = failure is OperationCanceledException ? null : failure;
+        if (report.Outcome == AttemptOutcome.Completed) logger.JobCompleted(unexpected, job, run.Occurrence, report.Duration);
+        else if (report.Outcome == AttemptOutcome.Failed) logger.JobFailed(failure, job, run.Attempt, run.Occurrence, report.Error);
+        else logger.JobInterrupted(unexpected, job, run.Attempt, run.Occurrence);
+    }
+
+    /// <summary>Logs occurrences that were given up or skipped.</summary>
+    public static void Write(this ILogger logger, string job, JobRecord record) =>
+        logger.OccurrencesLost(job, record.Describe(), record.Count, record.Occurrence, record.LastOccurrence);
+
     [LoggerMessage(90, LogLevel.Information, "The job '{Job}' starts attempt {Attempt} of {Occurrence:O}, with the token {Token}")]
     public static partial void JobStarted(this ILogger logger, string job, int attempt, DateTimeOffset occurrence, long token);
 
-    [LoggerMessage(91, LogLevel.Information, "The job '{Job}' has completed {Occurrence:O}")]
-    public static partial void JobCompleted(this ILogger logger, string job, DateTimeOffset occurrence);
+    [LoggerMessage(93, LogLevel.Information, "The job '{Job}' has the schedule '{Cron}' in {TimeZone}. Its next runs are: {Occurrences}")]
+    public static partial void JobScheduled(this ILogger logger, string job, string cron, string timeZone, string occurrences);
 
-    [LoggerMessage(92, LogLevel.Warning, "The job '{Job}' has missed the occurrences from {First:O} on, and runs only {Occurrence:O}")]
-    public static partial void OccurrencesMissed(this ILogger logger, string job, DateTimeOffset first, DateTimeOffset occurrence);
+    [LoggerMessage(94, LogLevel.Information, "The shutdown waits up to {GracePeriod} for the running attempt of the job '{Job}'")]
+    public static partial void JobDelaysShutdown(this ILogger logger, string job, TimeSpan gracePeriod);
+
+    [LoggerMessage(91, LogLevel.Information, "The job '{Job}' has completed {Occurrence:O} in {Duration}")]
+    private static partial void JobCompleted(
+        this ILogger logger, Exception? failure, string job, DateTimeOffset occurrence, TimeSpan duration);
+
+    [LoggerMessage(95, LogLevel.Error, "The job '{Job}' has failed in attempt {Attempt} of {Occurrence:O}, with {Error}")]
+    private static partial void JobFailed(
+        this ILogger logger, Exception? failure, string job, int attempt, DateTimeOffset occurrence, string error);
+
+    [LoggerMessage(96, LogLevel.Information, "The job '{Job}' was interrupted in attempt {Attempt} of {Occurrence:O}")]
+    private static partial void JobInterrupted(this ILogger logger, Exception? failure, string job, int attempt, DateTimeOffset occurrence);
+
+    [LoggerMessage(92, LogLevel.Warning, "The job '{Job}' has {Outcome}: {Count} occurrence(s) from {First:O} to {Last:O}")]
+    private static partial void OccurrencesLost(
+        this ILogger logger, string job, string outcome, int count, DateTimeOffset first, DateTimeOffset last);
 
     [LoggerMessage(70, LogLevel.Information, "This process has joined the group '{Group}' as {Member}")]
     private static partial void GroupJoined(this ILogger logger, string group, string member);

@@ -18,6 +18,8 @@ internal sealed record WorkerServices(
 
     public required WorkHealthChecks HealthChecks { get; init; }
 
+    public JobTelemetry Jobs { get; init; } = new();
+
     /// <summary>Counts the runs that have failed; null without metrics.</summary>
     public Counter<long>? Failures { get; init; }
 

@@ -36,11 +36,10 @@ internal sealed class WorkerStateMachine(WorkerLimits limits)
     {
         WorkerCommand.Report report => isOwn(report.Lease.Holder),
         WorkerCommand.ForLeases(var inner) => inner.IsAllowed(isOwn),
-        WorkerCommand.ReadJob => true,
-        WorkerCommand.PlanJob plan => isOwn(plan.Owner.Holder),
-        WorkerCommand.StartJob start => isOwn(start.Owner.Holder),
-        WorkerCommand.CompleteJob done => isOwn(done.Owner.Holder),
-        WorkerCommand.Drain or WorkerCommand.Review or WorkerCommand.ForgetJob or WorkerCommand.ReviewJobs => false,
+        WorkerCommand.AdvanceJob advance => isOwn(advance.Owner.Holder),
+        WorkerCommand.EndAttempt end => isOwn(end.Holder),
+        WorkerCommand.SteerJob or WorkerCommand.RemoveJob => false,
+        WorkerCommand.Drain or WorkerCommand.Review or WorkerCommand.ReviewJobs => false,
         _ => throw Unreachable.Case(command),
     };
 
@@ -55,7 +54,7 @@ internal sealed class WorkerStateMachine(WorkerLimits limits)
     }
 
     public override WorkerTable ApplyRestore(WorkerTable state, bool isClone, ApplyContext context) =>
-        state with { Leases = state.Leases.ApplyRestore(context) };
+        JobTable.Restore(state with { Leases = state.Leases.ApplyRestore(context) }, isClone);
 
     public override (WorkerTable State, WorkerResult Result) Apply(WorkerTable state, WorkerCommand command, ApplyContext context)
     {
@@ -66,12 +65,11 @@ internal sealed class WorkerStateMachine(WorkerLimits limits)
             WorkerCommand.Drain(var node) => Edit(editor => Drain(editor, new(node))),
             WorkerCommand.Review => Edit(Review),
             WorkerCommand.ForLeases(var inner) => Edit(editor => ApplyToLeases(editor, inner)),
-            WorkerCommand.ReadJob(var group) => JobTable.Read(table, group, context.WallClock),
-            WorkerCommand.PlanJob plan => JobTable.Plan(table, plan, context.WallClock),
-            WorkerCommand.StartJob start => JobTable.Start(table, start, context.WallClock),
-            WorkerCommand.CompleteJob done => JobTable.Complete(table, done, context.WallClock),
-            WorkerCommand.ForgetJob(var group) => Edit(editor => JobTable.Forget(editor, group)),
-            WorkerCommand.ReviewJobs => (JobTable.Review(table, context.WallClock), WorkerResult.Done),
+            WorkerCommand.AdvanceJob advance => Edit(editor => JobTable.Advance(editor, advance)),
+            WorkerCommand.EndAttempt end => Edit(editor => JobTable.End(editor, end)),
+            WorkerCommand.SteerJob steer => Edit(editor => JobTable.Steer(editor, steer)),
+            WorkerCommand.RemoveJob(var group) => Edit(editor => JobTable.Remove(editor, group)),
+            WorkerCommand.ReviewJobs => Edit(JobTable.Review),
             _ => throw Unreachable.Case(command),
         };
 

@@ -20,17 +20,23 @@ internal static class WorkersPart
     public static readonly RaftQuery<WorkerTable, string, Share[]> Shares =
         new RaftQuery<WorkerTable, string, Share[]>("shares", (table, group) => [.. GetShares(table, group)]).ChangedBy(FindChangedGroups);
 
-    public static readonly RaftQuery<WorkerTable, string, bool> IsJobWaiting =
-        new RaftQuery<WorkerTable, string, bool>("is-job-waiting", HasWaitingJob)
-            .ChangedBy((before, after) => FindChangedKeys(before.Jobs, after.Jobs));
+    public static readonly RaftQuery<WorkerTable, string, JobCall> JobCalls =
+        new RaftQuery<WorkerTable, string, JobCall>("job-call", GetCall).ChangedBy(FindChangedJobs);
+
+    public static readonly RaftQuery<WorkerTable, string, JobRecord[]> JobHistories =
+        new RaftQuery<WorkerTable, string, JobRecord[]>("job-history", (table, group) => [.. GetHistory(table, group)])
+            .ChangedBy((before, after) =>
+                FindChangedJobs(before, after).Where(group => GetHistory(before, group) != GetHistory(after, group)));
 
     public static readonly RaftPart<WorkerTable, WorkerCommand, WorkerResult> Instance =
-        new("workers", new WorkerStateMachine(new()), Assignments, Members, Shares, IsJobWaiting) { Describe = Describe };
+        new("workers", new WorkerStateMachine(new()), Assignments, Members, Shares, JobCalls, JobHistories) { Describe = Describe };
 
     public static string GetName(PartitionState state) => $"{state}".ToLowerInvariant();
 
     private static IEnumerable<string> FindChangedGroups(WorkerTable before, WorkerTable after) =>
         FindChangedKeys(before.Groups, after.Groups);
+
+    private static IEnumerable<string> FindChangedJobs(WorkerTable before, WorkerTable after) => FindChangedKeys(before.Jobs, after.Jobs);
 
     private static IEnumerable<Guid> FindChangedProcesses(WorkerTable before, WorkerTable after) =>
         FindChangedKeys(before.Processes, after.Processes)
@@ -57,7 +63,11 @@ internal static class WorkersPart
         }
     }
 
-    private static bool HasWaitingJob(WorkerTable table, string group) => table.Jobs.GetValueOrDefault(group)?.Phase == JobPhase.Waiting;
+    private static JobCall GetCall(WorkerTable table, string group) =>
+        new(table.Jobs.GetValueOrDefault(group) is { IsDue: true } job ? job.GetCue() : null);
+
+    private static ImmutableList<JobRecord> GetHistory(WorkerTable table, string group) =>
+        table.Jobs.GetValueOrDefault(group)?.History ?? [];
 
     private static IEnumerable<GroupMember> GetMembers(WorkerTable table, string name) =>
         table.Groups.GetValueOrDefault(name)?.Members.Select(member => new GroupMember(member.Key, member.Value.Value)) ?? [];
@@ -70,7 +80,6 @@ internal static class WorkersPart
 
     private static IEnumerable<PartTable> Describe(WorkerTable table, DateTimeOffset now) =>
     [
-        .. table.Jobs.IsEmpty ? [] : new[] { JobTable.Describe(table) },
         new("members", ["group", "value", "partitions", "state", .. LeaseTable.Columns],
             from entry in table.Groups
             from member in entry.Value.Members.Values

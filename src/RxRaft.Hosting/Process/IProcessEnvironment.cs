@@ -13,7 +13,13 @@ internal interface IProcessEnvironment
     /// <summary>The clock for timeouts. It is not that of the application, which may be a fake.</summary>
     TimeProvider Time { get; }
 
+    /// <summary>The date of the machine. Unlike <see cref="Time"/>, it follows the jumps of a simulation.</summary>
+    DateTimeOffset WallClock { get; }
+
     WorkTracker Work { get; }
+
+    /// <summary>How long the host waits for its services to stop; null if its options say that.</summary>
+    TimeSpan? ShutdownTimeout { get; }
 
     /// <summary>Returns a new random id.</summary>
     Guid CreateId();
@@ -37,7 +43,11 @@ internal sealed class SystemProcess : IProcessEnvironment
 
     public TimeProvider Time => TimeProvider.System;
 
+    public DateTimeOffset WallClock => Time.GetUtcNow();
+
     public WorkTracker Work => WorkTracker.None;
+
+    public TimeSpan? ShutdownTimeout => null;
 
     public Guid CreateId() => Guid.NewGuid();
 

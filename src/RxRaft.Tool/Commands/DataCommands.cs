@@ -10,7 +10,7 @@ internal static class DataCommands
     public static Command CreateParts()
     {
         var name = CreateOptional("part", "Show only this part, such as locks, workers or settings.");
-        return new Command("parts", "Show jobs, holders of locks, workers with their partitions, and other parts.") { name }
+        return new Command("parts", "Show holders of locks, workers with their partitions, and other parts.") { name }
             .WithConnectionOptions().WithAction(async (input, output, cancellationToken) =>
             {
                 using var client = input.Connect();
@@ -35,20 +35,6 @@ internal static class DataCommands
                 var request = new { Part = input.GetValue(part), Lease = input.GetValue(lease) };
                 await client.ChangeAsync(HttpMethod.Put, "revocation", request, cancellationToken);
                 output.Print(request, $"Revoked {request.Lease}. The next holder starts when the old one has released it, or it expires.");
-                return ExitCode.Success;
-            });
-    }
-
-    public static Command CreateForgetJob()
-    {
-        var job = new Argument<string>("job") { Description = "From the column NAME of rxraft parts." };
-        return new Command("forget-job", "Forget a job that no program has any more, or give up its current occurrence.") { job }
-            .WithConnectionOptions().WithAction(async (input, output, cancellationToken) =>
-            {
-                using var client = input.Connect();
-                var name = input.GetRequiredValue(job);
-                await client.ChangeAsync(HttpMethod.Delete, $"jobs/{Uri.EscapeDataString(name)}", body: null, cancellationToken);
-                output.Print(new { Job = name }, $"Forgot '{name}'. A process that still has it continues with the next occurrence.");
                 return ExitCode.Success;
             });
     }

@@ -98,7 +98,7 @@ public sealed class ServiceHealthTests : IDisposable
         fleet.Advance(50);
         Assert.Empty(starts);
 
-        fleet.Advance(20);
+        fleet.Advance(30);
         Assert.Equal(2, starts.Count);
     }
 

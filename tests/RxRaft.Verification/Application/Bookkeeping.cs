@@ -10,12 +10,18 @@ namespace RxRaft.Verification.Application;
 /// <summary>A scheduled job and a singleton service, as in guides/jobs.md.</summary>
 internal sealed class Bookkeeping(Shop shop)
 {
-    private const string Closing = "closing", Sweeper = "sweeper";
+    private const string Closing = "closing", Sweeper = "sweeper", Operator = "ada";
+    private const string Paused = "job is paused", RunByHand = "job is run by hand", Skipped = "occurrence is skipped";
+
+    private static readonly TimeSpan Period = TimeSpan.FromSeconds(10);
 
     /// <summary>The job is due every 10 s, so the longest runs miss occurrences.</summary>
     private readonly int runSeconds = shop.Choose(1, 4, 13);
 
-    private readonly List<DateTimeOffset> completed = [];
+    private readonly List<DateTimeOffset> started = [], completed = [];
+    private readonly SortedDictionary<DateTimeOffset, JobRecord> records = [];
+    private readonly List<string> wishes = [];
+    private bool mayBePaused;
     private (JobRun Run, int DataLosses)? latest;
     private TimeSpan completedAt;
 
@@ -27,6 +33,9 @@ internal sealed class Bookkeeping(Shop shop)
     private bool WasWallClockWrong =>
         2 * shop.Swarm.Incidents.Where(one => one.Fault == Faults.WrongClock).DistinctBy(one => one.Process).Count() > shop.NodeCount;
 
+    /// <summary>After a loss of data or a corrected clock, an occurrence can come again.</summary>
+    private bool HasOneHistory => shop.DataLossCount == 0 && !WasWallClockWrong;
+
     public static void AddTo(Shop shop) => new Bookkeeping(shop).AddRules();
 
     private void AddRules()
@@ -36,6 +45,9 @@ internal sealed class Bookkeeping(Shop shop)
             raft.AddWorkers().Services.AddScoped(CreateRuns);
             if (shop.HasWork(process)) raft.AddJob<Runs>(Closing, "*/10 * * * * *").AddSingletonService<Runs>(Sweeper);
         });
+        shop.AddJob(_ => true, ObserveAsync);
+        shop.AddJob(process => process.IsNode, job => job.RepeatAsync(2, end => SteerAsync(job, end)));
+        shop.Add(CreateWish(Paused), CreateWish(RunByHand), CreateWish(Skipped));
         shop.BecomesIdle = false;
         Store.AddFaults();
         Store.AddFaults([Closing, Sweeper]);
@@ -46,7 +58,7 @@ internal sealed class Bookkeeping(Shop shop)
                 Shop.RecoveryLimit + TimeSpan.FromSeconds(runSeconds))
             .HoldsOrIsReported("a service that does not run is reported", () => Store.IsServed(Sweeper) || Store.HangsUnnoticed(Sweeper),
                 Sweeper);
-        shop.ExpectAlarm(WorkerAlarms.JobOverdue, "a job that does not complete", IsAlarmDue, promptSeconds: 75);
+        shop.ExpectAlarm(WorkerAlarms.JobOverdue, "a job that does not complete", IsAlarmDue, promptSeconds: 75, WorkerAlarms.JobFailing);
     }
 
     private Runs CreateRuns(IServiceProvider services) =>
@@ -56,6 +68,7 @@ internal sealed class Bookkeeping(Shop shop)
 
     private async Task CloseAsync(Job job, JobRun run, CancellationToken stop)
     {
+        started.Add(run.Occurrence);
         if (!Store.WasPaused(job.Process) && !WasWallClockWrong) CheckOrder(run);
         await Store.RunAsync(new(job, Closing, run.FencingToken, stop) { IsSupervised = true, Writes = runSeconds });
         if (stop.IsCancellationRequested) return;
@@ -71,11 +84,65 @@ internal sealed class Bookkeeping(Shop shop)
         shop.Swarm.Assert("only completed runs count", run.LastCompleted is not { } last || completed.Contains(last), $"{run}");
         if (before is null) return;
 
-        var isRepeated = run.Occurrence == before.Occurrence && run.Attempt > before.Attempt;
-        var isNext = run.Occurrence > before.Occurrence && run.LastCompleted >= before.Occurrence;
-        shop.Swarm.Assert("an occurrence is repeated until it is completed", isRepeated || isNext, $"{run} follows {before}");
+        var isRepeated = run.Occurrence == before.Occurrence;
+        shop.Swarm.Assert("each attempt has a higher number", !isRepeated || run.Attempt > before.Attempt, $"{run} follows {before}");
         shop.Swarm.Assert("each attempt has a higher token", run.FencingToken > before.FencingToken, $"{run} follows {before}");
     }
+
+    private async Task ObserveAsync(Job job)
+    {
+        using var history = job.Get<RaftWorkers>().ObserveJobHistory(Closing).Subscribe(CheckRecord, onError: _ => { });
+        await job.WaitAsync(seconds: 1e6, job.Stopping);
+    }
+
+    /// <summary>Each occurrence ends in exactly one recorded way, and that agrees with what the job has really done.</summary>
+    private void CheckRecord(JobRecord record)
+    {
+        if (!HasOneHistory) return;
+
+        var (swarm, isDone) = (shop.Swarm, completed.Contains(record.Occurrence));
+        swarm.Assert("a completed occurrence was done", record.Outcome != JobOutcome.Completed || isDone, $"{record}");
+        swarm.Assert("only a failed occurrence is given up", record.Outcome != JobOutcome.GivenUp || record.Error is not null, $"{record}");
+        if (record.IsManual) return;
+
+        for (var time = record.Occurrence; time <= record.LastOccurrence; time += Period)
+        {
+            var hasRun = started.Contains(time) && record is { Outcome: JobOutcome.Skipped, Reason: not JobReason.Operator };
+            swarm.Assert("a skipped occurrence has not run", !hasRun, $"{record}");
+            records.TryAdd(time, record);
+            swarm.Assert("an occurrence ends once", records[time] == record, $"{record} after {records[time]}");
+        }
+
+        // Later occurrences may be skipped while one runs, but none is left behind by a run.
+        if (record.Attempts == 0) return;
+
+        for (var time = records.Keys.First(); time < record.Occurrence; time += Period)
+            swarm.Assert("each occurrence ends", records.ContainsKey(time), $"{time:u} has no record before {record}");
+    }
+
+    /// <summary>Carries out what the operator wants. Requests may fail, so it compares that with the job.</summary>
+    private async Task SteerAsync(Job job, CancellationToken end)
+    {
+        if (wishes is [] && !mayBePaused) return;
+
+        var operations = job.Get<RaftOperations>();
+        if ((await operations.GetJobsAsync(end)).SingleOrDefault() is not { Occurrence: { } occurrence } status) return;
+
+        mayBePaused |= wishes.Contains(Paused);
+        if (wishes.Remove(RunByHand)) await operations.RunJobAsync(Closing, Operator, end);
+        else if (wishes.Remove(Skipped)) await operations.SkipJobAsync(Closing, occurrence, Operator, end);
+        else if (wishes.Contains(Paused) && status.PausedBy is null) await operations.PauseJobAsync(Closing, Operator, end);
+        else if (!wishes.Contains(Paused) && status.PausedBy is not null) await operations.ResumeJobAsync(Closing, Operator, end);
+    }
+
+    private Fault CreateWish(string name) => new(name, incident =>
+    {
+        wishes.Add(name);
+        incident.OnEnd(() => wishes.Remove(name));
+    })
+    {
+        Weight = 3,
+    };
 
     private sealed class Runs(Bookkeeping owner, Job job, WorkContext context) : IScheduledJob, ISingletonService
     {

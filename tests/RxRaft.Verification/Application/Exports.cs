@@ -10,11 +10,11 @@ namespace RxRaft.Verification.Application;
 /// <summary>Work that calls a partner, and may fail only after minutes: as leader work, a singleton service or a nightly job.</summary>
 internal sealed class Exports(Swarm swarm)
 {
-    public const string Down = "partner is down", Silent = "partner does not answer", Deadly = "job kills its process";
-    public const string GivenUp = "a job that kills its process is slowed down";
+    public const string Down = "partner is down", Silent = "partner does not answer", Deadly = "work kills its process";
+    public const string SlowedDown = "work that kills its process is slowed down";
 
     private const string Partner = "partner";
-    private const int MaxUnreportedFailures = 3, MaxQuickDeaths = 4;
+    private const int MaxUnreportedFailures = 3, MaxQuickDeaths = 6;
 
     private static readonly TimeSpan Step = TimeSpan.FromSeconds(2);
 
@@ -36,6 +36,10 @@ internal sealed class Exports(Swarm swarm)
     private bool KeepsFailing => swarm.Now - servedAt > MaxUnreportedTime
         && (failuresInRow >= MaxUnreportedFailures || (style >= Style.CatchesAndReports && active.Count > 0));
 
+    /// <summary>After three deaths in a row, the guide allows a backoff of up to six minutes.</summary>
+    private bool MayBeSlowedDown =>
+        deaths.Count >= 3 && swarm.Now - deaths[^1] < TimeSpan.FromSeconds(Math.Min(10L << Math.Min(deaths.Count, 9), 370));
+
     public static string GetReportRule(string work) => $"{work} that keeps failing is reported";
 
     public void AddAsLeaderWork()
@@ -53,6 +57,7 @@ internal sealed class Exports(Swarm swarm)
                 (work.ProgressTimeout, work.HealthCheck) = (ProgressTimeout, style == Style.CatchesWithHealthCheck ? Partner : null))
             .Services.AddHealthChecks().AddCheck(Partner, CheckPartner));
         AddRules("a service");
+        swarm.With(CreateFault(Deadly));
     }
 
     public void AddAsJob()
@@ -69,7 +74,7 @@ internal sealed class Exports(Swarm swarm)
 
     private void AddRules(string work) => swarm
         .With(CreateFault(Down), CreateFault(Silent))
-        .Eventually("exports are done", () => active.Count > 0 || swarm.Now - servedAt < 5 * Step, Shop.RecoveryLimit)
+        .Eventually("exports are done", () => active.Count > 0 || MayBeSlowedDown || swarm.Now - servedAt < 5 * Step, Shop.RecoveryLimit)
         .HoldsOrIsReported(GetReportRule(work), () => !KeepsFailing, subject: "export");
 
     private HealthCheckResult CheckPartner() =>
@@ -83,7 +88,7 @@ internal sealed class Exports(Swarm swarm)
     {
         CanLast = true,
         Weight = 8,
-        Alarms = [AlarmKind.LeaderWorkFailing, WorkerAlarms.PartitionsUnserved, WorkerAlarms.JobOverdue],
+        Alarms = [AlarmKind.LeaderWorkFailing, WorkerAlarms.PartitionsUnserved, WorkerAlarms.JobOverdue, WorkerAlarms.JobFailing],
     };
 
     private async Task CallPartnerAsync(SwarmProcess process, TimeProvider time, CancellationToken stop)
@@ -105,9 +110,9 @@ internal sealed class Exports(Swarm swarm)
     /// <summary>As when it runs out of memory.</summary>
     private async Task DieAsync(SwarmProcess process)
     {
-        deaths.RemoveAll(at => swarm.Now - at > TimeSpan.FromMinutes(2));
         deaths.Add(swarm.Now);
-        swarm.Assert(GivenUp, deaths.Count <= MaxQuickDeaths, $"it has killed {deaths.Count} processes within two minutes");
+        var recent = deaths.FindAll(at => swarm.Now - at <= TimeSpan.FromMinutes(2)).Count;
+        swarm.Assert(SlowedDown, recent <= MaxQuickDeaths, $"it has killed {recent} processes within two minutes");
         process.Kill();
         await Task.Yield();
     }

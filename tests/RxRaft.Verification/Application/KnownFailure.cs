@@ -10,7 +10,6 @@ internal sealed record KnownFailure(string Description, string Rule, string Faul
 {
     public static IReadOnlyList<KnownFailure> All { get; } =
     [
-        new("a job that kills its process is repeated without a limit", Exports.GivenUp, Exports.Deadly, 361),
         new("settings go back after one exception", Payments.NeverOlder, Payments.SetupThrows, 6),
         new("settings go back when a stored value becomes invalid", Payments.NeverOlder, Payments.OfferExpires, 115),
     ];

@@ -141,13 +141,14 @@ internal sealed class Shop
 
     /// <summary>Adds the rule that some node has an alarm when it is due.</summary>
     /// <param name="promptSeconds">The limit under one leader.</param>
-    public void ExpectAlarm(AlarmKind kind, string cause, Func<bool> isDue, double promptSeconds)
+    /// <param name="alternative">Another kind that is as good; null for none.</param>
+    public void ExpectAlarm(AlarmKind kind, string cause, Func<bool> isDue, double promptSeconds, AlarmKind? alternative = null)
     {
         // After a change of the leader, the next one counts anew.
         ExpectSteady($"{cause} raises {kind}", Holds, forSeconds: 11, withinSeconds: 2 * promptSeconds + 20);
         ExpectPromptly($"{cause} raises {kind}", Holds, promptSeconds);
 
-        bool Holds() => !isDue() || HasAlarm(kind);
+        bool Holds() => !isDue() || HasAlarm(kind) || (alternative is not null && HasAlarm(alternative));
     }
 
     /// <summary>Adds the rule that a health check has the right result, also during faults.</summary>

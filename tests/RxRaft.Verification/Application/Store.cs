@@ -142,7 +142,11 @@ internal sealed class Store(Shop shop)
     })
     {
         CanLast = true,
-        Alarms = [AlarmKind.LeaderWorkFailing, AlarmKind.LeaderWorkStuck, WorkerAlarms.PartitionsUnserved, WorkerAlarms.JobOverdue],
+        Alarms =
+        [
+            AlarmKind.LeaderWorkFailing, AlarmKind.LeaderWorkStuck, WorkerAlarms.PartitionsUnserved, WorkerAlarms.JobOverdue,
+            WorkerAlarms.JobFailing,
+        ],
     };
 
     /// <summary>Work that ignores its token may overlap with the next, but only after that token was cancelled.</summary>

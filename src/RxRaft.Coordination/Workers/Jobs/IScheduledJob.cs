@@ -9,12 +9,12 @@ public interface IScheduledJob
     /// <summary>Does the work of one occurrence. Each attempt has a new instance in its own scope, and starts on the thread pool.</summary>
     /// <param name="run">The occurrence, and the fencing token for your store.</param>
     /// <param name="cancellationToken">
-    /// Cancelled when the host stops, when this process loses its lease or the job, and by a progress timeout or a health check.
+    /// Cancelled at the end of the <see cref="JobOptions.GracePeriod"/> when the host stops, when this process loses its lease or the job,
+    /// when an operator skips the occurrence, and by a progress timeout or a health check.
     /// </param>
     /// <returns>
-    /// If it completes before the token is cancelled, the occurrence is done. Otherwise it is repeated: after an exception with backoffs of
-    /// 1 to 10 s, and from the third in another process, if there is one where it does not fail. A process can also die just after
-    /// the work, so that must be idempotent.
+    /// If it completes before the token is cancelled, the occurrence is done. If it throws, it is retried as the <see cref="JobOptions"/>
+    /// say, in another process if there is one. A process can also die just after the work, so that must be idempotent.
     /// </returns>
     Task ExecuteAsync(JobRun run, CancellationToken cancellationToken);
 }
@@ -22,6 +22,28 @@ public interface IScheduledJob
 /// <summary>One attempt of a job. Its times are in UTC.</summary>
 /// <param name="Occurrence">The time in the schedule. It is the same in each attempt, so use it instead of the clock.</param>
 /// <param name="FencingToken">Above those of all earlier attempts of this job, also after a restore. Store it in 64 bits.</param>
-/// <param name="Attempt">Counts the attempts of this occurrence, from 1. It also counts those that ended before they could begin.</param>
-/// <param name="LastCompleted">The last occurrence that was completed; null at first. Any between it and this one were missed.</param>
-public sealed record JobRun(DateTimeOffset Occurrence, long FencingToken, int Attempt = 1, DateTimeOffset? LastCompleted = null);
+/// <param name="Attempt">Counts the attempts of this occurrence, from 1. It also counts those that RxRaft has cancelled.</param>
+/// <param name="LastCompleted">The last occurrence that was completed; null at first. Any since then were skipped or given up.</param>
+/// <param name="IsManual">Whether an operator has asked for this run. The occurrence is then the time of that request.</param>
+public sealed record JobRun(
+    DateTimeOffset Occurrence, long FencingToken, int Attempt = 1, DateTimeOffset? LastCompleted = null, bool IsManual = false)
+{
+    private volatile bool isMarkedCompleted;
+
+    internal bool IsMarkedCompleted => isMarkedCompleted;
+
+    /// <summary>Says that all the work is done. The attempt then counts as completed when it ends, in whichever way. Thread-safe.</summary>
+    /// <remarks>
+    /// Without this call, an attempt that returns after its token was cancelled is repeated: it may have stopped halfway. Call it after
+    /// your last write, if that does not take the token.
+    /// </remarks>
+    public void MarkCompleted() => isMarkedCompleted = true;
+
+    /// <summary>Compares the public values, and ignores <see cref="MarkCompleted"/>.</summary>
+    public bool Equals(JobRun? other) => GetValues() == other?.GetValues();
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => GetValues().GetHashCode();
+
+    private (DateTimeOffset, long, int, DateTimeOffset?, bool) GetValues() => (Occurrence, FencingToken, Attempt, LastCompleted, IsManual);
+}

@@ -1,3 +1,5 @@
+using System.Linq;
+using System.Reactive.Concurrency;
 using System.Reactive.Linq;
 using System.Reactive.Threading.Tasks;
 using System.Threading;
@@ -5,81 +7,157 @@ using System.Threading.Tasks;
 
 namespace RxRaft.Hosting;
 
-/// <summary>The work on the partition of a job: it carries out what the <see cref="JobState"/> in the cluster says.</summary>
-/// <remarks>An exception of the job ends this work. Its supervisor starts it again, here or elsewhere, but never twice at a time.</remarks>
+/// <summary>The work on the partition of a job. It brings the calendar, makes attempts and reports them. The cluster decides.</summary>
+/// <param name="execute">Calls the application's job.</param>
 internal sealed class JobRunner(
-    string group, JobSchedule schedule, Func<JobRun, WorkContext, CancellationToken, Task> execute, WorkerServices services,
-    TimeProvider time)
+    string group, JobSchedule schedule, JobDefinition definition, Func<JobRun, WorkContext, CancellationToken, Task> execute,
+    WorkerServices services, IProcessEnvironment process)
 {
-    /// <summary>The plan is then made again, in case the cluster's wall clock was wrong.</summary>
+    /// <summary>The owner then asks again, in case the cluster's wall clock was wrong and has been set back.</summary>
     private static readonly TimeSpan MaxWait = TimeSpan.FromHours(1);
 
+    /// <summary>Enough for a fail-over. For this long, an owner that has to go keeps the job, so that its report arrives first.</summary>
+    private static readonly TimeSpan ReportTimeout = TimeSpan.FromSeconds(3);
+
     private readonly string name = JobState.GetName(group);
+    private readonly Lock gate = new();
+    private DateTimeOffset hostStart;
+    private bool isClosed;
+
+    /// <summary>Completes when the latest attempt has returned.</summary>
+    private Task attempt = Task.CompletedTask;
 
     /// <summary>Outlasts a lost lease, so that an outage of the cluster does not repeat work that is done.</summary>
-    private WorkerCommand.CompleteJob? unreported;
+    private Task<JobAnswer?> report = Task.FromResult<JobAnswer?>(null);
 
-    /// <remarks>Only a completed occurrence, or the wait for the next, is progress. So a late failure counts too.</remarks>
+    /// <summary>Notes the time from which a new job counts, and logs its first occurrences.</summary>
+    public void Open()
+    {
+        var next = hostStart = process.WallClock;
+        var times = Enumerable.Range(0, 3)
+            .Select(_ => next = next == Dates.Never ? next : schedule.GetNext(next))
+            .Select(one => TextFormat.Invariant($"{TimeZoneInfo.ConvertTime(one, schedule.Zone):ddd yyyy-MM-dd HH:mm:ss zzz}"));
+        var text = string.Join(", ", times);
+        services.Logger.JobScheduled(name, definition.Cron, definition.TimeZone, text);
+    }
+
+    /// <summary>Starts no further attempts, and waits for a running one. Never fails.</summary>
+    public async Task CloseAsync(TimeSpan gracePeriod)
+    {
+        Task running;
+        lock (gate) (isClosed, running) = (true, attempt);
+        if (running.IsCompleted) return;
+
+        services.Logger.JobDelaysShutdown(name, gracePeriod);
+        await running.WaitAsync(gracePeriod, process.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
     public async Task RunAsync(OwnedPartition partition, WorkContext context, CancellationToken stop)
     {
         var owner = new JobOwner(new(group, partition.Owner.Id), services.Leases.Holder, partition.FencingToken);
-        while (true)
+        await report.WaitAsync(stop).ConfigureAwait(false);
+        for (JobCue? cue = null; !Volatile.Read(ref isClosed);)
         {
-            var command = unreported ?? (WorkerCommand)new WorkerCommand.ReadJob(group);
-            var (job, now) = (await ProposeAsync(command, stop).ConfigureAwait(false))!;
-            unreported = null;
-            var isAccepted = job is null or { Phase: JobPhase.Waiting }
-                ? await TryWaitAsync(owner, job, now, context, stop).ConfigureAwait(false)
-                : await TryRunAsync(owner, job, now, context, stop).ConfigureAwait(false);
-            if (!isAccepted) await Task.Delay(PartClient.RetryBackoff, time, stop).ConfigureAwait(false);
+            var advance = new WorkerCommand.AdvanceJob(owner, definition, process.WallClock - hostStart, CreateCalendar(cue));
+            var answer = await Propose(advance).ToTask(stop).ConfigureAwait(false);
+            await Task.Yield();     // the job must not run on the thread that renews the lease
+            if (answer is not null) context.ReportProgress();
+            if (answer?.CreateRun() is { } run) answer = await AttemptAsync(run, context, stop).ConfigureAwait(false);
+
+            cue = await WaitUntilNeeded(answer?.Cue).ToTask(stop).ConfigureAwait(false);
+            await Task.Yield();
         }
     }
 
-    /// <summary>Tells the cluster the next occurrence if it has another one, and waits until that is due.</summary>
-    private async Task<bool> TryWaitAsync(JobOwner owner, JobState? job, DateTimeOffset now, WorkContext context, CancellationToken stop)
+    private JobCalendar? CreateCalendar(JobCue? cue)
     {
-        var next = job?.Next <= now ? job.Next : schedule.GetNext(job?.GetPlanStart(now) ?? now);       // the timer may be late
-        var isPlanned = (job?.Schedule, job?.Next) == (schedule.Text, next)
-            || await ProposeAsync(new WorkerCommand.PlanJob(owner, schedule.Text, next), stop).ConfigureAwait(false) is not null;
-        if (!isPlanned) return false;
+        if (cue is null) return null;
 
-        context.ReportProgress();
-        await services.Observe(WorkersPart.IsJobWaiting, group)
-            .TakeUntil(Observable.Timer(MaxWait, services.Scheduler))
-            .Any(isWaiting => !isWaiting)
-            .ToTask(stop).ConfigureAwait(false);
-        return true;
+        // Of a schedule that this process cannot read, only the next occurrence is known.
+        var past = cue.Definition.HasScheduleOf(definition) ? schedule : JobSchedule.TryParse(cue.Definition);
+        return JobCalendar.Create(cue, after => past?.GetNext(after) ?? (after < cue.Next ? cue.Next : Dates.Never), schedule.GetNext);
     }
 
-    private async Task<bool> TryRunAsync(JobOwner owner, JobState job, DateTimeOffset now, WorkContext context, CancellationToken stop)
+    /// <summary>Emits once: the cue for the next calendar, or null if the owner has to ask for one.</summary>
+    /// <param name="known">Null if the cluster no longer takes this process for the owner. The cancellation is then on its way.</param>
+    private IObservable<JobCue?> WaitUntilNeeded(JobCue? known) =>
+        known is null ? Observable.Timer(PartClient.RetryBackoff, services.Scheduler).Select(JobCue? (_) => null)
+        : known.IsDue || known.Definition != definition ? Observable.Return(known)
+        : services.Observe(WorkersPart.JobCalls, group)
+            .Select(call => call.Cue)
+            .Where(cue => cue?.Version > known.Version)
+            .TakeUntil(Observable.Timer(MaxWait, services.Scheduler))
+            .FirstOrDefaultAsync();
+
+    private async Task<JobAnswer?> AttemptAsync(JobRun run, WorkContext context, CancellationToken stop)
     {
-        var occurrence = job.Attempt is null ? schedule.GetLatest(job.Next, now) : job.Next;
-        var start = new WorkerCommand.StartJob(owner, occurrence, schedule.GetMaxDuration(occurrence));
-        if (await ProposeAsync(start, stop).ConfigureAwait(false) is not { Job.Attempt: { } attempt }) return false;
+        var returned = new TaskCompletionSource();
+        lock (gate)
+        {
+            // When this process has released the job, the cluster takes the attempt for interrupted.
+            if (isClosed || stop.IsCancellationRequested) return null;
 
-        if (occurrence != job.Next) services.Logger.OccurrencesMissed(name, job.Next, occurrence);
-        services.Logger.JobStarted(name, attempt.Number, occurrence, attempt.Token);
+            attempt = returned.Task;
+        }
+
+        var outcome = await ExecuteAsync(run, context, stop).ConfigureAwait(false);
+        report = Propose(new WorkerCommand.EndAttempt(group, services.Leases.Holder, outcome))
+            .Catch(Observable.Return<JobAnswer?>(null))     // the node or the client has ended
+            .ToTask(CancellationToken.None);
+        returned.SetResult();
+
+        Task arrival = report;
+        await arrival.WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await arrival.WaitAsync(ReportTimeout, process.Time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         stop.ThrowIfCancellationRequested();
+        return await report.ConfigureAwait(false);
+    }
 
-        // What an attempt reports only restarts its progress timeout: it may still fail at its last step.
-        var attemptContext = new WorkContext(attempt.Token, onFirstProgress: null, context.Abort);
-        await execute(new(occurrence, attempt.Token, attempt.Number, job.Last?.Occurrence), attemptContext, stop).ConfigureAwait(false);
+    private async Task<AttemptReport> ExecuteAsync(JobRun run, WorkContext context, CancellationToken stop)
+    {
+        services.Logger.JobStarted(name, run.Attempt, run.Occurrence, run.FencingToken);
+        var (activity, clock) = (JobTelemetry.Begin(name, run), services.Scheduler.StartStopwatch());
+        (string? Abort, Exception? Failure) end = default;
+        try
+        {
+            // What an attempt reports only restarts its progress timeout: it may still fail at its last step.
+            await execute(run, new(run.FencingToken, onFirstProgress: null, Abort), stop).ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            end.Failure = failure;
+        }
 
-        // A loop that tests its token returns without an exception, and leaves work undone.
-        stop.ThrowIfCancellationRequested();
-        if (attemptContext.IsAborted) throw new OperationCanceledException();
+        // A loop that tests its token returns without an exception, and leaves work undone. A shutdown can cause any exception.
+        var outcome = run.IsMarkedCompleted ? AttemptOutcome.Completed
+            : end.Abort is not null ? AttemptOutcome.Failed
+            : stop.IsCancellationRequested ? AttemptOutcome.Interrupted
+            : end.Failure is null ? AttemptOutcome.Completed
+            : Volatile.Read(ref isClosed) ? AttemptOutcome.Interrupted
+            : AttemptOutcome.Failed;
+        var error = outcome == AttemptOutcome.Failed ? end.Abort ?? end.Failure!.GetType().Name : "";
+        var ended = new AttemptReport(run.FencingToken, outcome, clock.Elapsed, error);
+        services.Jobs.End(name, activity, ended);
+        services.Logger.Write(name, run, ended, end.Failure);
+        return ended;
 
-        unreported = new(owner, occurrence, schedule.GetNext(occurrence));
-        context.ReportProgress();
-        services.Logger.JobCompleted(name, occurrence);
-        return true;
+        // The supervisor of the partition cancels the token, and notices if the attempt ignores that.
+        void Abort(string cause, Exception failure)
+        {
+            if (stop.IsCancellationRequested) return;
+
+            end.Abort = cause;
+            context.Abort(cause, failure);
+        }
     }
 
     /// <summary>Repeats a command until it is answered. A problem of the cluster must not count as a failure of the job.</summary>
-    private async Task<JobView?> ProposeAsync(WorkerCommand command, CancellationToken stop)
-    {
-        var result = await services.Cluster.Propose(command).RetryRequests(services.Scheduler).ToTask(stop).ConfigureAwait(false);
-        await Task.Yield();     // the job must not run on the thread that renews the lease
-        return result.Problem.Case is string problem ? throw new InvalidOperationException(problem) : result.Job;
-    }
+    private IObservable<JobAnswer?> Propose(WorkerCommand command) => services.Cluster.Propose(command)
+        .RetryRequests(services.Scheduler)
+        .Select(result => result.Problem.Case is string problem ? throw new InvalidOperationException(problem) : result.Job)
+        .Do(answer =>
+        {
+            foreach (var record in answer?.Recorded.Filter(one => one.Outcome != JobOutcome.Completed) ?? default)
+                services.Threads.Run(() => services.Logger.Write(name, record));
+        });
 }

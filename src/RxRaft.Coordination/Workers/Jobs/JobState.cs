@@ -1,99 +1,141 @@
+using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 
 namespace RxRaft.Hosting;
 
-/// <summary>One job in the replicated state. The cluster's wall clock says when it is due, so the clock of no worker matters.</summary>
-/// <param name="Schedule">See <see cref="JobSchedule.Text"/>.</param>
-/// <param name="Next">The first occurrence that is neither completed nor skipped.</param>
-internal sealed record JobState(string Schedule, DateTimeOffset Next)
+/// <summary>One job in the replicated state. <see cref="JobReducer"/> changes it. Times are on the cluster's wall clock.</summary>
+/// <remarks>Each occurrence is in exactly one place: after the cursor, queued, current, or recorded. It moves only in that order.</remarks>
+/// <param name="Clock">The time of the latest step. The phase is derived from it, so the clock of no worker matters.</param>
+/// <param name="Cursor">The occurrences up to this time, inclusive, are queued, current or recorded.</param>
+/// <param name="Next">The first occurrence after the cursor; the cursor itself until the owner has computed it.</param>
+internal sealed record JobState(JobDefinition Definition, DateTimeOffset Clock, DateTimeOffset Cursor, DateTimeOffset Next)
 {
     /// <summary>The processes that have a job are a group with one partition. Its name is this, and then that of the job.</summary>
     public const string GroupPrefix = "job:";
 
+    public const int MaxHistory = 30;
+
     /// <summary>Enough for the lease of a dead owner to expire, and for a fail-over.</summary>
     private static readonly TimeSpan MaxStartDelay = TimeSpan.FromMinutes(1);
 
-    /// <summary>If the clock goes back by more, it was corrected, and the job must not wait for the wrong time. As in Vixie cron.</summary>
-    private static readonly TimeSpan MaxClockError = TimeSpan.FromHours(3);
+    /// <summary>Counts the steps.</summary>
+    public long Version { get; init; }
 
-    public JobPhase Phase { get; init; }
+    /// <summary>The latest occurrence that is due, and waits for the current one.</summary>
+    public DateTimeOffset? Queued { get; init; }
 
-    /// <summary>Counts only in the phase <see cref="JobPhase.Due"/>.</summary>
-    public DateTimeOffset OverdueAt { get; init; }
+    public OpenRun? Current { get; init; }
 
-    /// <summary>The latest attempt of <see cref="Next"/>; null before the first.</summary>
-    public JobAttempt? Attempt { get; init; }
+    /// <summary>Null unless the job is paused.</summary>
+    public string? PausedBy { get; init; }
 
-    public CompletedRun? Last { get; init; }
+    /// <summary>For a pause that has ended, or for the next occurrence, until the cursor has passed it.</summary>
+    public SkipRule? Skipping { get; init; }
 
-    /// <summary>When the next phase begins; the maximum for never.</summary>
+    public JobFailures? Failures { get; init; }
+
+    public DateTimeOffset? LastCompleted { get; init; }
+
+    /// <summary>Null unless the job is due.</summary>
+    public DateTimeOffset? DueSince { get; init; }
+
+    /// <summary>Oldest first.</summary>
+    public ImmutableList<JobRecord> History { get; init; } = [];
+
+    public JobTotals Totals { get; init; }
+
     [JsonIgnore]
-    public DateTimeOffset NextReview => Phase switch
+    public bool IsRunning => Current?.Attempt?.Phase == AttemptPhase.Running;
+
+    /// <summary>When the owner has something to do.</summary>
+    [JsonIgnore]
+    public DateTimeOffset DueAt
     {
-        JobPhase.Waiting => Next,
-        JobPhase.Due => OverdueAt,
-        _ => DateTimeOffset.MaxValue,
-    };
+        get
+        {
+            if (IsRunning) return Dates.Never;
+
+            var attempt = Current is not null && (PausedBy is null || Current.IsRequested) ? Current.RetryAt ?? default : Dates.Never;
+            var occurrence = PausedBy is null ? Queued ?? Next : Dates.Never;
+            return Dates.Max(Dates.Min(attempt, occurrence), Failures?.HeldUntil ?? default);
+        }
+    }
+
+    [JsonIgnore]
+    public bool IsDue => DueAt <= Clock;
+
+    [JsonIgnore]
+    public bool IsOverdue => OverdueAt <= Clock;
+
+    [JsonIgnore]
+    public bool IsFailing => PausedBy is null && Failures?.NeedsAlarm() == true;
+
+    /// <summary>When the job becomes due or overdue; the maximum for never.</summary>
+    [JsonIgnore]
+    public DateTimeOffset NextReview => Dates.Min(IsDue ? Dates.Never : DueAt, IsOverdue ? Dates.Never : OverdueAt);
+
+    /// <summary>The first occurrence that has not ended; null if the owner has to compute it.</summary>
+    [JsonIgnore]
+    public DateTimeOffset? FirstOpen => Current?.Occurrence ?? Queued ?? (Next > Cursor ? Next : null);
+
+    [JsonIgnore]
+    public JobPhase Phase =>
+        IsRunning ? JobPhase.Running
+        : IsDue ? JobPhase.Due
+        : PausedBy is not null ? JobPhase.Paused
+        : Current is not null || DueAt == Failures?.HeldUntil ? JobPhase.Retrying
+        : JobPhase.Waiting;
+
+    private DateTimeOffset OverdueAt => Dates.Min(
+        DueSince + MaxStartDelay ?? Dates.Never, Current is not null && (IsRunning || PausedBy is null) ? Current.OverdueAt : Dates.Never);
 
     public static string GetName(string group) => group[GroupPrefix.Length..];
 
-    public JobState Review(DateTimeOffset now) =>
-        now < NextReview ? this
-        : Phase == JobPhase.Waiting ? this with { Phase = JobPhase.Due, OverdueAt = now + MaxStartDelay }
-        : this with { Phase = JobPhase.Overdue };
+    /// <param name="start">Its first occurrence is the first one after this time.</param>
+    public static JobState Declare(JobDefinition definition, DateTimeOffset start) => new(definition, start, start, start);
 
-    /// <summary>Returns the time after which the next occurrence must be. A clock that goes back a little must not repeat a run.</summary>
-    public DateTimeOffset GetPlanStart(DateTimeOffset now) =>
-        Last is { Occurrence: var last } && last > now && last - now <= MaxClockError ? last : now;
+    /// <summary>Returns the rule for the occurrences after the cursor; null if they are to run.</summary>
+    public SkipRule? GetSkipRule() => PausedBy is null ? Skipping : new(Dates.Never, JobReason.Paused, PausedBy);
 
-    /// <remarks>An occurrence that is due stays so under a new schedule.</remarks>
-    public JobState Plan(string schedule, DateTimeOffset next, DateTimeOffset now)
+    public JobCue GetCue() => new(Version, Definition, Clock, Cursor, Next, GetSkipRule()?.Until ?? default, IsDue);
+
+    public JobStatus GetStatus(string name) => new(name, Definition.Cron, Definition.TimeZone, Phase, History)
     {
-        var last = Last?.Occurrence > GetPlanStart(now) ? null : Last;
-        return Phase != JobPhase.Waiting || next <= last?.Occurrence ? this : this with { Schedule = schedule, Next = next, Last = last };
-    }
-
-    /// <summary>The first attempt may skip to a later occurrence. After that, the occurrence stays until it is completed.</summary>
-    public bool CanStart(DateTimeOffset occurrence, DateTimeOffset now) =>
-        Phase != JobPhase.Waiting && (occurrence == Next || (Attempt is null && occurrence > Next && occurrence <= now));
-
-    public JobState Start(WorkerCommand.StartJob start, long token, string process, DateTimeOffset now) => Attempt is { } earlier
-        ? this with { Attempt = new(start.Owner, process, token, earlier.Number + 1, now) }
-        : this with
-        {
-            Next = start.Occurrence,
-            Phase = JobPhase.Due,
-            OverdueAt = now + start.MaxDuration,
-            Attempt = new(start.Owner, process, token, Number: 1, now),
-        };
-
-    /// <remarks>The owner may have lost its lease by now. Its work counts as long as no other has begun.</remarks>
-    public JobState Complete(WorkerCommand.CompleteJob done, DateTimeOffset now) =>
-        Attempt is { } attempt && attempt.Owner == done.Owner && Next == done.Occurrence && done.Next > Next
-            ? new(Schedule, done.Next) { Last = new(Next, attempt.Process, now - attempt.Since) }
-            : this;
+        Occurrence = FirstOpen,
+        WillSkip = Skipping is { Reason: JobReason.Operator } rule && rule.Until == FirstOpen,
+        Attempts = Current?.Attempt?.Number ?? 0,
+        StartedAt = Current?.StartedAt,
+        Process = Current?.Attempt?.Process,
+        Error = Current?.Error,
+        RetryAt = Phase == JobPhase.Retrying ? DueAt : null,
+        PausedBy = PausedBy,
+        LastCompleted = LastCompleted,
+        IsOverdue = IsOverdue,
+        IsFailing = IsFailing,
+    };
 }
-
-/// <summary>The numbers are stored.</summary>
-internal enum JobPhase { Waiting = 0, Due = 1, Overdue = 2 }
 
 /// <summary>One time in which a member owns a job.</summary>
 /// <param name="Holder">Identifies its process.</param>
 /// <param name="Token">That of its partition.</param>
 internal readonly record struct JobOwner(MemberKey Member, Guid Holder, long Token);
 
-/// <summary>When the next phase of a job begins.</summary>
+/// <summary>See <see cref="JobState.NextReview"/>.</summary>
 internal readonly record struct JobReview(DateTimeOffset Time, string Group) : IComparable<JobReview>
 {
     public int CompareTo(JobReview other) => Time == other.Time ? string.CompareOrdinal(Group, other.Group) : Time.CompareTo(other.Time);
 }
 
-internal sealed record JobAttempt(JobOwner Owner, string Process, long Token, int Number, DateTimeOffset Since);
+/// <summary>The answer to a command of a process for its job.</summary>
+/// <param name="Run">The run whose attempt the process is to make; null for none.</param>
+/// <param name="Recorded">What this command has added to the history.</param>
+internal sealed record JobAnswer(JobCue Cue, OpenRun? Run, DateTimeOffset? LastCompleted, Arr<JobRecord> Recorded)
+{
+    public JobRun? CreateRun() => Run is { Attempt: { } attempt }
+        ? new(Run.Occurrence, attempt.Token, attempt.Number, LastCompleted, IsManual: Run.Author is not null)
+        : null;
+}
 
-/// <param name="Duration">That of its last attempt.</param>
-internal sealed record CompletedRun(DateTimeOffset Occurrence, string Process, TimeSpan Duration);
-
-/// <summary>The answer to a command for a job.</summary>
-/// <param name="Job">Null if the cluster does not know it.</param>
-/// <param name="Now">The cluster's wall clock.</param>
-internal sealed record JobView(JobState? Job, DateTimeOffset Now);
+/// <summary>What the owner of a job observes while it waits.</summary>
+/// <param name="Cue">Null unless the job is due.</param>
+internal sealed record JobCall(JobCue? Cue);

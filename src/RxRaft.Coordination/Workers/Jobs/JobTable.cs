@@ -3,96 +3,115 @@ using System.Linq;
 
 namespace RxRaft.Hosting;
 
-/// <summary>Applies the commands for jobs to a <see cref="WorkerTable"/>, and describes its jobs for operators.</summary>
+/// <summary>Turns the commands for jobs into inputs of their reducers, and carries out their effects.</summary>
 internal static class JobTable
 {
-    private const int MaxJobs = 1_000, MaxNamedJobs = 3;
+    private const int MaxJobs = 1_000;
 
-    public static (WorkerTable, WorkerResult) Read(WorkerTable table, string group, DateTimeOffset now) =>
-        (table, WorkerResult.Done with { Job = new(table.Jobs.GetValueOrDefault(group), now) });
-
-    public static (WorkerTable, WorkerResult) Plan(WorkerTable table, WorkerCommand.PlanJob plan, DateTimeOffset now)
+    /// <returns>A result without an answer if the process does not own the job.</returns>
+    public static WorkerResult Advance(WorkerEditor table, WorkerCommand.AdvanceJob advance)
     {
-        var (group, schedule) = (plan.Owner.Member.Group, ForeignNames.Clean(plan.Schedule));
-        if (FindOwner(table, plan.Owner) is null) return (table, WorkerResult.Done);
+        var (group, holder) = (advance.Owner.Member.Group, advance.Owner.Holder);
+        if (FindOwner(table.State, advance.Owner) is not { } lease) return WorkerResult.Done;
+        if (advance.Definition is null || advance.Definition.FindProblem() is not null) return new("The definition of the job is invalid");
 
-        var job = table.Jobs.GetValueOrDefault(group);
-        return job is null && table.Jobs.Count >= MaxJobs
-            ? (table, new($"The cluster has its maximum of {MaxJobs} jobs: remove old ones with rxraft forget-job"))
-            : Set(table, group, job?.Plan(schedule, plan.Next, now) ?? new(schedule, plan.Next), now);
+        if (!table.State.Jobs.ContainsKey(group))
+        {
+            if (table.State.Jobs.Count >= MaxJobs)
+                return new($"The cluster has its maximum of {MaxJobs} jobs: remove old ones with rxraft jobs remove");
+
+            var start = table.Context.WallClock - Clamp(advance.Uptime);
+            table.State = Replace(table.State, group, JobState.Declare(advance.Definition, start));
+        }
+
+        var ready = new JobInput.Ready(holder, lease.Process, table.IssueToken(), advance.Definition, advance.Calendar);
+        var effects = table.Step(group, ready);
+        return Answer(table, group, effects, isOwner: true);
     }
 
-    /// <returns>A result without a job if the attempt must not start.</returns>
-    public static (WorkerTable, WorkerResult) Start(WorkerTable table, WorkerCommand.StartJob start, DateTimeOffset now)
+    public static WorkerResult End(WorkerEditor table, WorkerCommand.EndAttempt end)
     {
-        var group = start.Owner.Member.Group;
-        var job = table.Jobs.GetValueOrDefault(group);
-        if (FindOwner(table, start.Owner) is not { } lease || job?.CanStart(start.Occurrence, now) != true)
-            return (table, WorkerResult.Done);
+        if (end is not { Group: { } group, Attempt: { } report } || !Enum.IsDefined(report.Outcome) || !table.State.Jobs.ContainsKey(group))
+            return WorkerResult.Done;
 
-        var leases = table.Leases with { LastToken = table.Leases.LastToken + 1 };
-        return Set(table with { Leases = leases }, group, job.Start(start, leases.LastToken, lease.Process, now), now);
+        var clean = report with { Duration = Clamp(report.Duration), Error = ForeignNames.Clean(report.Error) };
+        var effects = table.Step(group, new JobInput.Ended(end.Holder, clean));
+        return Answer(table, group, effects, isOwner: false);
     }
 
-    public static (WorkerTable, WorkerResult) Complete(WorkerTable table, WorkerCommand.CompleteJob done, DateTimeOffset now) =>
-        table.Jobs.GetValueOrDefault(done.Owner.Member.Group) is { } job
-            ? Set(table, done.Owner.Member.Group, job.Complete(done, now), now)
-            : Read(table, done.Owner.Member.Group, now);
-
-    /// <remarks>It revokes the partition. An owner whose attempt hangs would otherwise never add the job again.</remarks>
-    public static WorkerResult Forget(WorkerEditor table, string group)
+    public static WorkerResult Steer(WorkerEditor table, WorkerCommand.SteerJob steer)
     {
-        if (table.State.Jobs.GetValueOrDefault(group) is not { } job)
-            return new($"There is no job '{ForeignNames.Clean(JobState.GetName(group))}': rxraft parts lists them");
+        if (!table.State.Jobs.ContainsKey(steer.Group)) return new(DescribeMissing(JobState.GetName(steer.Group)));
+
+        var effects = table.Step(steer.Group, new JobInput.Requested(steer.Action, ForeignNames.Clean(steer.Author)));
+        return effects.OfType<JobEffect.Refuse>().FirstOrDefault() is { } refusal
+            ? new($"The job '{JobState.GetName(steer.Group)}' {refusal.Problem}")
+            : WorkerResult.Done;
+    }
+
+    /// <remarks>A process that has the job would declare it again at once.</remarks>
+    public static WorkerResult Remove(WorkerEditor table, string group)
+    {
+        var name = JobState.GetName(group);
+        if (!table.State.Jobs.ContainsKey(group)) return new(DescribeMissing(name));
+        if (table.FindGroup(group)?.Members.Values.FirstOrDefault() is { } member)
+            return new($"{table.Leases.Entries[table.State.GetLease(member)].Process} still has the job '{name}': "
+                + "deploy a release without it first, or run rxraft jobs pause");
 
         table.State = Replace(table.State, group, job: null);
-        if (job.Attempt is not null && table.FindGroup(group) is not null) table.Edit(group).Revoke(number: 0, Revocation.Operator);
+        if (table.FindGroup(group) is { } abandoned) table.Edit(group).State = abandoned with { KeptUntil = default };
         return WorkerResult.Done;
     }
 
-    public static WorkerTable Review(WorkerTable table, DateTimeOffset now) => table.JobReviews
-        .TakeWhile(review => review.Time <= now)
-        .Aggregate(table, (current, review) => Replace(current, review.Group, current.Jobs[review.Group].Review(now)));
-
-    public static PartTable Describe(WorkerTable table) => new(
-        "jobs", ["name", "schedule", "state", "next run", "last run", "took", "process"],
-        from entry in table.Jobs
-        let job = entry.Value
-        let took = job.Last is { } last ? TextFormat.Invariant($"{last.Duration.TotalSeconds:0.0} s") : "-"
-        let process = job.Attempt?.Process ?? job.Last?.Process ?? "-"
-        select (string[])
-            [JobState.GetName(entry.Key), job.Schedule, DescribeState(job), Format(job.Next), Format(job.Last?.Occurrence), took, process]);
-
-    /// <summary>Returns the message of the alarm; null if no job is overdue.</summary>
-    public static string? DescribeOverdue(WorkerTable table)
+    public static WorkerResult Review(WorkerEditor table)
     {
-        var overdue = table.Jobs.Where(job => job.Value.Phase == JobPhase.Overdue).ToList();
-        var more = overdue.Count > MaxNamedJobs ? $". 'rxraft parts' shows {overdue.Count - MaxNamedJobs} more such jobs" : "";
-        return overdue is [] ? null : string.Join(". ", overdue.Take(MaxNamedJobs).Select(job => DescribeOne(job.Key, job.Value))) + more;
-
-        static string DescribeOne(string group, JobState job) => $"The job '{JobState.GetName(group)}' was due at {Format(job.Next)}, "
-            + (job.Attempt is { } attempt
-                ? $"and has not completed: see the log of {attempt.Process}"
-                : "and has not started: start a process that has it, or run rxraft forget-job");
+        foreach (var review in table.State.JobReviews.TakeWhile(review => review.Time <= table.Context.WallClock))
+            table.Step(review.Group, new JobInput.Tick());
+        return WorkerResult.Done;
     }
 
-    private static string DescribeState(JobState job) =>
-        $"{job.Phase}".ToLowerInvariant() + (job.Attempt is { } attempt ? $", attempt {attempt.Number}" : "");
+    public static WorkerTable Restore(WorkerTable table, bool isClone) => table.Jobs.Aggregate(table, (current, job) =>
+        Replace(current, job.Key, job.Value.Step(new JobInput.Restored(isClone), job.Value.Clock).State));
 
-    private static string Format(DateTimeOffset? date) => date is null ? "-" : TextFormat.Invariant($"{date:u}");
+    /// <summary>Tells the job of a group, if it is one, that an ownership has ended.</summary>
+    public static void LoseOwner(WorkerEditor table, string group, bool hasDied)
+    {
+        if (table.HasRunningJob(group)) table.Step(group, new JobInput.OwnerLost(hasDied));
+    }
+
+    public static string DescribeMissing(string name) => $"There is no job '{ForeignNames.Clean(name)}': rxraft jobs lists them";
+
+    private static Seq<JobEffect> Step(this WorkerEditor table, string group, JobInput input)
+    {
+        var (job, effects) = table.State.Jobs[group].Step(input, table.Context.WallClock);
+        table.State = Replace(table.State, group, job);
+
+        // Both happen only to a job that was running, and so has an owner.
+        if (effects.Exists(effect => effect is JobEffect.Move)) table.Edit(group).PassOn(number: 0);
+        if (effects.Exists(effect => effect is JobEffect.Cancel)) table.Edit(group).Revoke(number: 0, Revocation.Operator);
+        return effects;
+    }
+
+    /// <param name="isOwner">Whether the owner asks. It gets any running attempt, because its first answer may have been lost.</param>
+    private static WorkerResult Answer(WorkerEditor table, string group, Seq<JobEffect> effects, bool isOwner)
+    {
+        var job = table.State.Jobs[group];
+        var run = isOwner && job.IsRunning ? job.Current : null;
+        var recorded = effects.OfType<JobEffect.Recorded>().Select(one => one.Record);
+        return WorkerResult.Done with { Job = new(job.GetCue(), run, job.LastCompleted, new(recorded)) };
+    }
+
+    private static TimeSpan Clamp(TimeSpan duration) => Durations.Min(Durations.Max(duration, TimeSpan.Zero), JobDefinition.MaxTime);
 
     /// <summary>Returns the lease of a member that owns its job, and may keep it; otherwise null.</summary>
     private static LeaseEntry? FindOwner(WorkerTable table, JobOwner owner) =>
-        owner.Member.Group.StartsWith(JobState.GroupPrefix, StringComparison.Ordinal)
+        owner.Member.Group?.StartsWith(JobState.GroupPrefix, StringComparison.Ordinal) == true
         && table.Find(owner.Member) is { } member && member.Holder == owner.Holder
         && table.Groups[owner.Member.Group].GetRecord(0) is { Assignment: { Revocation: null } assignment } record
         && (record.Owner, assignment.Token) == (owner.Member.Id, owner.Token)
         && table.Leases.Entries[table.GetLease(member)] is { IsRevoked: false } lease
             ? lease
             : null;
-
-    private static (WorkerTable, WorkerResult) Set(WorkerTable table, string group, JobState job, DateTimeOffset now) =>
-        Read(Replace(table, group, job), group, now);
 
     /// <param name="job">Null to remove it.</param>
     private static WorkerTable Replace(WorkerTable table, string group, JobState? job)
@@ -102,7 +121,7 @@ internal static class JobTable
         return table with
         {
             Jobs = job is null ? table.Jobs.Remove(group) : table.Jobs.SetItem(group, job),
-            JobReviews = after is { } next && next != DateTimeOffset.MaxValue ? others.Add(new(next, group)) : others,
+            JobReviews = after is { } next && next != Dates.Never ? others.Add(new(next, group)) : others,
         };
     }
 }

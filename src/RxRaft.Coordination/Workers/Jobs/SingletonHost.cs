@@ -2,6 +2,7 @@ using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
 
 namespace RxRaft.Hosting;
 
@@ -9,6 +10,11 @@ namespace RxRaft.Hosting;
 internal sealed class SingletonHost(IServiceProvider services, string group, WorkOptions options, PartitionWork work) : IHostedService
 {
     public const string ServicePrefix = "service:";
+
+    private Action OnStarted { get; init; } = () => { };
+
+    /// <inheritdoc cref="WorkerGroup.FinishWork"/>
+    private Func<Task> FinishWork { get; init; } = () => Task.CompletedTask;
 
     public static SingletonHost ForService<T>(IServiceProvider services, string group, WorkOptions options) where T : ISingletonService
     {
@@ -19,12 +25,18 @@ internal sealed class SingletonHost(IServiceProvider services, string group, Wor
             new(group), options, context, () => scopes.RunAsync<T>(service => service.ExecuteAsync(context.FencingToken, stop), context));
     }
 
-    public static SingletonHost ForJob<T>(IServiceProvider services, string group, JobSchedule schedule, WorkOptions options)
+    public static SingletonHost ForJob<T>(IServiceProvider services, string group, JobSchedule schedule, JobOptions options)
         where T : IScheduledJob
     {
         var (scopes, workers) = (services.GetRequiredService<IServiceScopeFactory>(), GetWorkers(services, options));
-        var runner = new JobRunner(group, schedule, RunAttemptAsync, workers, services.GetRequiredService<RaftProcess>().Time);
-        return new(services, group, options, new(RunAsync, OnEnded: _ => { }, ReportsProgress: true));
+        var process = services.GetRequiredService<IProcessEnvironment>();
+        var runner = new JobRunner(group, schedule, JobDefinition.Create(schedule, options), RunAttemptAsync, workers, process);
+        var gracePeriod = Durations.Min(options.GracePeriod, GetMaxGracePeriod(services));
+        return new(services, group, options, new(RunAsync, OnEnded: _ => { }, ReportsProgress: true))
+        {
+            OnStarted = runner.Open,
+            FinishWork = () => runner.CloseAsync(gracePeriod),
+        };
 
         Task RunAsync(OwnedPartition owned, Func<bool> isHeld, WorkContext context, CancellationToken stop) =>
             workers.Work.RunAsync(work: null, () => runner.RunAsync(owned, context, stop));
@@ -38,13 +50,25 @@ internal sealed class SingletonHost(IServiceProvider services, string group, Wor
     {
         var workers = services.GetRequiredService<RaftWorkers>();
         workers.Services.Work.Expect(group);
-        services.GetRequiredService<IHostApplicationLifetime>().ApplicationStarted
-            .Register(() => workers.Join(group, partitions: 1, configure: own => own.HealthCheck = options.HealthCheck).Add(work));
+        OnStarted();
+        services.GetRequiredService<IHostApplicationLifetime>().ApplicationStarted.Register(() =>
+        {
+            var member = workers.Join(group, partitions: 1, configure: own => own.HealthCheck = options.HealthCheck);
+            member.FinishWork = FinishWork;
+            member.Add(work);
+        });
         return Task.CompletedTask;
     }
 
     /// <remarks>The workers leave all their groups by themselves.</remarks>
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    private static TimeSpan GetMaxGracePeriod(IServiceProvider services)
+    {
+        var host = services.GetRequiredService<IOptions<HostOptions>>().Value;
+        var timeout = services.GetRequiredService<IProcessEnvironment>().ShutdownTimeout ?? host.ShutdownTimeout;
+        return timeout == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : timeout / 3 * 2;
+    }
 
     private static WorkerServices GetWorkers(IServiceProvider services, WorkOptions options)
     {

@@ -8,7 +8,8 @@ namespace RxRaft.Testing;
 internal sealed class AlarmChecker(Site site)
 {
     private static readonly TimeSpan SampleInterval = TimeSpan.FromSeconds(1), UnreachableTime = TimeSpan.FromMinutes(1);
-    private static readonly AlarmKind[] Kinds = [.. AlarmKind.BuiltIn, WorkerAlarms.PartitionsUnserved, WorkerAlarms.JobOverdue];
+    private static readonly AlarmKind[] Kinds =
+        [.. AlarmKind.BuiltIn, WorkerAlarms.PartitionsUnserved, WorkerAlarms.JobOverdue, WorkerAlarms.JobFailing];
 
     /// <summary>The number of samples in a row in which an alarm was wrong. A pause of the process does not count.</summary>
     private readonly Dictionary<(SwarmProcess Node, int Start, AlarmKind Kind, bool IsRaised), int> mistakes = [];
@@ -67,7 +68,8 @@ internal sealed class AlarmChecker(Site site)
         nameof(AlarmKind.WallClockDisagrees) =>
             !node.IsHealthy || 2 * site.Members.Count(member => member.IsHealthy) <= site.Members.Count,
         nameof(AlarmKind.OutboxStuck) or nameof(AlarmKind.OutboxPaused) => state.Role is Role.Leader,
-        nameof(WorkerAlarms.PartitionsUnserved) or nameof(WorkerAlarms.JobOverdue) => state.Role is Role.Leader,
+        nameof(WorkerAlarms.PartitionsUnserved) or nameof(WorkerAlarms.JobOverdue) or nameof(WorkerAlarms.JobFailing) =>
+            state.Role is Role.Leader,
         nameof(AlarmKind.TimerStuck) => state.Role is Role.Leader || node.Has(Faults.StalledApply),
         nameof(AlarmKind.StateDiverged) => site.Incidents.Exists(incident => incident.Fault.Alarms.Contains(kind)),
         _ => true,

@@ -46,8 +46,10 @@ internal sealed class WorkChecker
             Fail("each job completes", work.NeverCompleted, "did not complete in an hour. If nothing hangs, let the fakes be quicker");
 
         // The jump for one job may have made another one overdue. If that alarm stays, the monitoring checker fails the run.
-        WaitUntil(() => run.Now >= quietAt && !run.Site.Members.Exists(node => node.Has(WorkerAlarms.JobOverdue)), MaxJobTime);
+        WaitUntil(() => run.Now >= quietAt && !run.Site.Members.Exists(HasJobAlarm), MaxJobTime);
     }
+
+    private static bool HasJobAlarm(SwarmProcess node) => node.Has(WorkerAlarms.JobOverdue) || node.Has(WorkerAlarms.JobFailing);
 
     private bool WaitUntil(Func<bool> holds, TimeSpan limit) => run.WaitUntil(() => holds() || run.Trace.Failures is not [], limit);
 

@@ -14,11 +14,12 @@ internal sealed class ClockJumps(Site site)
     private static readonly TimeSpan MaxDistance = TimeSpan.FromDays(4 * 366), MaxTotal = TimeSpan.FromDays(90 * 365);
 
     private readonly Dictionary<string, TimeSpan> servedAt = [];
+    private List<string> failing = [];
     private TimeSpan nextJump;
 
     public bool IsSuspended { get; set; }
 
-    /// <summary>Whether the run is about to end, so that a job that has never completed gets its jump in any case.</summary>
+    /// <summary>Whether the run is about to end, so that a job that fails or has never completed gets its jump in any case.</summary>
     public bool IsRunEnding { get; set; }
 
     private SimulatedCluster Cluster => site.Cluster;
@@ -29,7 +30,9 @@ internal sealed class ClockJumps(Site site)
 
         nextJump = Cluster.Now + PollInterval;
         var now = Cluster.GetTrueWallClock();
-        var jobs = FindJobs(leader).ToLookup(job => job.Value.Phase == JobPhase.Waiting, job => new Goal(job.Key, job.Value.Next - now));
+        var all = FindJobs(leader);
+        var jobs = all.ToLookup(job => IsWaiting(job.Value, now), job => new Goal(job.Key, job.Value.DueAt - now));
+        failing = [.. all.Where(job => job.Value.IsFailing).Select(job => job.Key)];
         var (waiting, running) = (jobs[true], jobs[false].Select(job => job.Name).ToList());
         foreach (var job in waiting.Where(job => job.Distance <= ServiceScheduler.MaxShortWait && !site.Swarm.HasClockJumps))
             site.Work.Find(job.Name)?.ExpectWait(Cluster.Now + job.Distance);
@@ -41,6 +44,9 @@ internal sealed class ClockJumps(Site site)
         // They take turns, or a job for each minute would hide the nightly one.
         if (goals.MinBy(goal => (servedAt.GetValueOrDefault(goal.Name), goal.Distance)) is { } next) Jump(next);
     }
+
+    /// <remarks>The backoff after deaths is the time in which the processes restart, so a jump must not skip it.</remarks>
+    private static bool IsWaiting(JobState job, DateTimeOffset now) => !job.IsRunning && !job.IsDue && !(job.Failures?.HeldUntil > now);
 
     private static List<KeyValuePair<string, JobState>> FindJobs(RaftNode leader) =>
         leader.FindPart(WorkersPart.Instance.Name) is RaftNode<WorkerTable, WorkerCommand, WorkerResult> workers
@@ -58,7 +64,7 @@ internal sealed class ClockJumps(Site site)
     private bool IsAllowed(Goal goal, List<string> runningJobs) =>
         site.Swarm.HasClockJumps && Cluster.SkippedTime < MaxTotal && (runningJobs is [] || runningJobs.Contains(goal.Name));
 
-    private bool IsNeeded(Goal goal) => IsRunEnding && site.Work.NeverCompleted.Contains(goal.Name);
+    private bool IsNeeded(Goal goal) => IsRunEnding && (site.Work.NeverCompleted.Contains(goal.Name) || failing.Contains(goal.Name));
 
     private IEnumerable<Goal> FindLongWaits() =>
         from process in site.Processes

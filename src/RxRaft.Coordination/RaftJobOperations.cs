@@ -1,0 +1,89 @@
+using System.Collections.Generic;
+using System.Linq;
+using System.Threading;
+using System.Threading.Tasks;
+
+namespace RxRaft.Hosting;
+
+/// <summary>What operators can do with jobs, as <c>rxraft jobs</c> does. Nothing here checks permissions: the caller must.</summary>
+public static class RaftJobOperations
+{
+    /// <summary>Returns all jobs in the order of their names. The read is linearizable.</summary>
+    /// <param name="operations">Those of any node.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <exception cref="RaftRequestException">The request has failed.</exception>
+    public static async Task<IReadOnlyList<JobStatus>> GetJobsAsync(
+        this RaftOperations operations, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(operations);
+        await operations.WaitUntilCurrentAsync(cancellationToken).ConfigureAwait(false);
+        return [.. GetJobs(operations.Node)];
+    }
+
+    /// <summary>Runs a job now, also if it is paused. If an occurrence waits for a retry, that one gets an attempt.</summary>
+    /// <param name="operations">Those of any node.</param>
+    /// <param name="name">As it was passed to <c>AddJob</c>.</param>
+    /// <param name="author">Who asks for it. The history of the job shows that.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <exception cref="RaftRequestException">The request has failed, there is no such job, or it is running.</exception>
+    /// <remarks>It returns before the run starts. The schedule stays as it is.</remarks>
+    public static Task RunJobAsync(
+        this RaftOperations operations, string name, string author, CancellationToken cancellationToken = default) =>
+        SteerAsync(operations, name, new JobAction.Run(), author, cancellationToken);
+
+    /// <summary>Lets a job start no attempt until it is resumed. A running one continues. Occurrences meanwhile are skipped.</summary>
+    /// <inheritdoc cref="RunJobAsync" path="/param"/>
+    /// <exception cref="RaftRequestException">The request has failed, or there is no such job.</exception>
+    public static Task PauseJobAsync(
+        this RaftOperations operations, string name, string author, CancellationToken cancellationToken = default) =>
+        SteerAsync(operations, name, new JobAction.Pause(), author, cancellationToken);
+
+    /// <summary>Ends the pause of a job. It continues with an occurrence that it had begun, or else with the next one.</summary>
+    /// <inheritdoc cref="RunJobAsync" path="/param"/>
+    /// <exception cref="RaftRequestException">The request has failed, or there is no such job.</exception>
+    public static Task ResumeJobAsync(
+        this RaftOperations operations, string name, string author, CancellationToken cancellationToken = default) =>
+        SteerAsync(operations, name, new JobAction.Resume(), author, cancellationToken);
+
+    /// <summary>Skips one occurrence of a job, and cancels its attempt if it has one. All others stay as they are.</summary>
+    /// <param name="operations">Those of any node.</param>
+    /// <param name="name">As it was passed to <c>AddJob</c>.</param>
+    /// <param name="occurrence">The current or the next one. For one that was given up, this only ends the alarm.</param>
+    /// <param name="author">Who asks for it. The history of the job shows that.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <exception cref="RaftRequestException">The request has failed, there is no such job or occurrence, or that is completed.</exception>
+    public static Task SkipJobAsync(
+        this RaftOperations operations, string name, DateTimeOffset occurrence, string author,
+        CancellationToken cancellationToken = default) =>
+        SteerAsync(operations, name, new JobAction.Skip(occurrence), author, cancellationToken);
+
+    /// <summary>Removes a job that no process has any more, with its history and its alarms.</summary>
+    /// <param name="operations">Those of any node.</param>
+    /// <param name="name">As it was passed to <c>AddJob</c>.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <exception cref="RaftRequestException">The request has failed, there is no such job, or a process still has it.</exception>
+    public static Task RemoveJobAsync(this RaftOperations operations, string name, CancellationToken cancellationToken = default) =>
+        ProposeAsync(operations, new WorkerCommand.RemoveJob(GetGroup(name)), cancellationToken);
+
+    /// <summary>Returns the jobs as far as a node has applied its log.</summary>
+    internal static IEnumerable<JobStatus> GetJobs(RaftNode node) =>
+        node.FindPart(WorkersPart.Instance.Name) is RaftNode<WorkerTable, WorkerCommand, WorkerResult> workers
+            ? workers.LatestState.State.Jobs.Select(job => job.Value.GetStatus(JobState.GetName(job.Key)))
+            : [];
+
+    private static string GetGroup(string name) => JobState.GroupPrefix + (name ?? throw new ArgumentNullException(nameof(name)));
+
+    private static Task SteerAsync(
+        RaftOperations operations, string name, JobAction action, string author, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(author);
+        return ProposeAsync(operations, new WorkerCommand.SteerJob(GetGroup(name), action, author), cancellationToken);
+    }
+
+    private static async Task ProposeAsync(RaftOperations operations, WorkerCommand command, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(operations);
+        var result = await operations.ProposeAsync(WorkersPart.Instance, command, cancellationToken).ConfigureAwait(false);
+        if (result.Problem.Case is string problem) throw new RaftRequestException(RequestFailure.Rejected, problem);
+    }
+}

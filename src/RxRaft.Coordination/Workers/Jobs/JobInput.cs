@@ -1,0 +1,69 @@
+using System.Text.Json.Serialization;
+
+namespace RxRaft.Hosting;
+
+/// <summary>What happens to a <see cref="JobState"/>.</summary>
+internal abstract record JobInput
+{
+    private JobInput() { }
+
+    public sealed record Tick : JobInput;
+
+    /// <summary>The owner has no attempt running, and asks for one.</summary>
+    /// <param name="Holder">Identifies its process.</param>
+    /// <param name="Token">The fencing token for an attempt.</param>
+    /// <param name="Calendar">Null if it only asks for the cue.</param>
+    public sealed record Ready(Guid Holder, string Process, long Token, JobDefinition Definition, JobCalendar? Calendar) : JobInput;
+
+    /// <summary>A process reports the end of its attempt. It may have lost the job by now.</summary>
+    public sealed record Ended(Guid Holder, AttemptReport Report) : JobInput;
+
+    /// <summary>The owner has released the job, has a new lease, or has let its lease expire. Only the last may be a death.</summary>
+    public sealed record OwnerLost(bool HasDied) : JobInput;
+
+    public sealed record Requested(JobAction Action, string Author) : JobInput;
+
+    public sealed record Restored(bool IsClone) : JobInput;
+}
+
+/// <summary>What an operator can do with a job that exists.</summary>
+[JsonDerivedType(typeof(Run), "run"), JsonDerivedType(typeof(Skip), "skip")]
+[JsonDerivedType(typeof(Pause), "pause"), JsonDerivedType(typeof(Resume), "resume")]
+internal abstract record JobAction
+{
+    private JobAction() { }
+
+    public sealed record Run : JobAction;
+
+    public sealed record Pause : JobAction;
+
+    public sealed record Resume : JobAction;
+
+    /// <param name="Occurrence">Compared in whole seconds, as it is shown.</param>
+    public sealed record Skip(DateTimeOffset Occurrence) : JobAction;
+}
+
+/// <summary>What a <see cref="JobState"/> has decided, besides its own change.</summary>
+internal abstract record JobEffect
+{
+    private JobEffect() { }
+
+    /// <summary>The record is new. The owner logs it.</summary>
+    public sealed record Recorded(JobRecord Record) : JobEffect;
+
+    /// <summary>Gives the job to the next process, if there is one.</summary>
+    public sealed record Move : JobEffect;
+
+    /// <summary>Takes the job from its owner, which cancels the attempt.</summary>
+    public sealed record Cancel : JobEffect;
+
+    /// <param name="Problem">Continues a sentence that begins with the name of the job.</param>
+    public sealed record Refuse(string Problem) : JobEffect;
+}
+
+/// <param name="Token">That of the attempt.</param>
+/// <param name="Error">The type of the exception; empty unless it has failed.</param>
+internal sealed record AttemptReport(long Token, AttemptOutcome Outcome, TimeSpan Duration, string Error = "");
+
+/// <summary>The numbers are stored.</summary>
+internal enum AttemptOutcome { Completed = 0, Failed = 1, Interrupted = 2 }

@@ -1,0 +1,41 @@
+using System.Collections.Generic;
+using System.Diagnostics.Metrics;
+using System.Linq;
+
+namespace RxRaft.Hosting;
+
+/// <summary>Derives the alarms and the metrics of jobs from the replicated state.</summary>
+internal static class JobMonitor
+{
+    private const int MaxNamedJobs = 3;
+
+    /// <summary>Returns the message of the alarm; null if no job is overdue.</summary>
+    public static string? DescribeOverdue(WorkerTable table) => Describe(table, job => job.IsOverdue, job =>
+        $"was due at {Dates.Format(job.FirstOpen ?? job.Cursor)}, "
+        + (job.IsDue || job.Current?.Attempt is not { } attempt
+            ? "and has not started: start a process that has it, or run rxraft jobs remove"
+            : $"and has not completed: see the log of {attempt.Process}"));
+
+    /// <summary>Returns the message of the alarm; null if no job is failing.</summary>
+    public static string? DescribeFailing(WorkerTable table) => Describe(table, job => job.IsFailing, job =>
+        $"has failed since {Dates.Format(job.Failures!.Since)}, last with {job.Failures.Error}"
+        + (job.Failures.HasGivenUp ? ", and has given up an occurrence" : "") + ": see rxraft jobs history");
+
+    /// <summary>Counts the occurrences of each job by their outcomes. Only at the leader, so that a sum over the nodes is right.</summary>
+    public static IEnumerable<Measurement<long>> Measure(RaftNode<WorkerTable, WorkerCommand, WorkerResult> node) =>
+        from job in node.Completion.IsCompleted || node.State.Role is not Role.Leader ? [] : node.LatestState.State.Jobs.AsEnumerable()
+        let totals = job.Value.Totals
+        from total in new (string Name, long Count)[]
+            { ("completed", totals.Completed), ("given_up", totals.GivenUp), ("skipped", totals.Skipped) }
+        select new Measurement<long>(
+            total.Count, RaftMetrics.Tag(JobTelemetry.NameTag, JobState.GetName(job.Key)),
+            RaftMetrics.Tag(JobTelemetry.OutcomeTag, total.Name));
+
+    private static string? Describe(WorkerTable table, Func<JobState, bool> hasProblem, Func<JobState, string> describe)
+    {
+        var jobs = table.Jobs.Where(job => hasProblem(job.Value)).ToList();
+        var named = jobs.Take(MaxNamedJobs).Select(job => $"The job '{JobState.GetName(job.Key)}' {describe(job.Value)}");
+        var more = jobs.Count > MaxNamedJobs ? $". 'rxraft jobs' shows {jobs.Count - MaxNamedJobs} more such jobs" : "";
+        return jobs is [] ? null : string.Join(". ", named) + more;
+    }
+}

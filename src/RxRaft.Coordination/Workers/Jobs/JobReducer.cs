@@ -1,0 +1,250 @@
+using System.Linq;
+using Next = RxRaft.Decision<RxRaft.Hosting.JobState, RxRaft.Hosting.JobEffect>;
+
+namespace RxRaft.Hosting;
+
+/// <summary>All rules of a job. Each occurrence since its declaration ends in exactly one record: completed, given up or skipped.</summary>
+/// <remarks>The models are the schedules of Temporal, and Kubernetes' CronJob. A run is three steps: a tick, a start and an end.</remarks>
+internal static class JobReducer
+{
+    public const string CloneAuthor = "a restore under another name";
+
+    /// <summary>If the clock goes back by more, it was corrected, and the job must not wait for the wrong time. As in Vixie cron.</summary>
+    private static readonly TimeSpan MaxClockError = TimeSpan.FromHours(3);
+
+    /// <summary>An older calendar counts only if nothing has become due since. A job for each second must start also under load.</summary>
+    private static readonly TimeSpan MaxCalendarAge = TimeSpan.FromMinutes(1);
+
+    private static readonly TimeSpan MinDefaultDuration = TimeSpan.FromMinutes(1), MaxDefaultDuration = TimeSpan.FromHours(1);
+
+    public static Next Step(this JobState job, JobInput input, DateTimeOffset now)
+    {
+        var wasCorrected = Dates.Max(job.Cursor, job.Clock) - now > MaxClockError;
+        var current = (wasCorrected ? job.Rewind(now) : job) with { Clock = now };
+        var (state, effects) = input switch
+        {
+            JobInput.Tick => current,
+            JobInput.Ready ready => !wasCorrected && job.Accepts(ready, now)
+                ? current.Pass(ready.Calendar!, ready.Definition, until: job.Clock).Then(passed => passed.Dispatch(ready))
+                : current,
+            JobInput.Ended(var holder, var report) => current.End(holder, report),
+            JobInput.OwnerLost(var hasDied) => current.LoseOwner(hasDied),
+            JobInput.Requested(var action, var author) => current.Obey(action, author),
+
+            // A clone that ran its jobs would send the real invoices again.
+            JobInput.Restored(var isClone) => current.LoseOwner(hasDied: false).Then(one => isClone ? one.Pause(CloneAuthor) : one),
+            _ => throw Unreachable.Case(input),
+        };
+        var dueSince = state.IsDue ? Dates.Min(state.DueSince ?? now, now) : default(DateTimeOffset?);
+        return new(state with { Version = job.Version + 1, DueSince = dueSince }, effects);
+    }
+
+    /// <summary>Forgets the times that a wrong clock has put into the future.</summary>
+    private static JobState Rewind(this JobState job, DateTimeOffset now) => job with
+    {
+        Cursor = Dates.Min(job.Cursor, now),
+        Next = job.Cursor > now ? now : job.Next,
+        Queued = job.Queued > now ? null : job.Queued,
+        Current = job.Current is { RetryAt: not null } run ? run with { RetryAt = now } : job.Current,
+        Skipping = job.Skipping is { Reason: JobReason.Paused } rule ? rule with { Until = Dates.Min(rule.Until, now) } : null,
+        Failures = job.Failures is { } failures ? failures with { HeldUntil = default } : null,
+        LastCompleted = job.LastCompleted > now ? null : job.LastCompleted,
+    };
+
+    private static bool Accepts(this JobState job, JobInput.Ready ready, DateTimeOffset now) =>
+        !job.IsRunning && ready.Calendar is { } calendar && calendar.Fits(job.GetCue())
+        && (now - job.Clock <= MaxCalendarAge || (now < calendar.Next && job.Definition.HasScheduleOf(ready.Definition)));
+
+    /// <summary>Moves the cursor, and queues the latest occurrence that it passes. The owner's definition counts from there.</summary>
+    private static Next Pass(this JobState job, JobCalendar calendar, JobDefinition definition, DateTimeOffset until)
+    {
+        var rule = job.GetSkipRule();
+        var passed = job with
+        {
+            Definition = definition,
+            Cursor = Dates.Max(job.Cursor, until),
+            Next = calendar.Next,
+            Queued = calendar.Latest ?? job.Queued,
+            Skipping = job.Skipping?.Until > until && job.Definition.HasScheduleOf(definition) ? job.Skipping : null,
+        };
+        var displaced = calendar.Latest is not null && job.Queued is { } queued ? Occurrences.Single(queued) : null;
+        return passed.Skip(displaced, JobReason.Missed)
+            .Then(one => one.Skip(calendar.Skipped, rule?.Reason ?? JobReason.Missed, rule?.Author))
+            .Then(one => one.Skip(calendar.Missed, JobReason.Missed));
+    }
+
+    /// <summary>Starts an attempt if one is due, after ending the occurrences that must not have one.</summary>
+    private static Next Dispatch(this JobState job, JobInput.Ready ready) => job switch
+    {
+        { Current.IsRequested: true } when job.IsDue => job.Start(ready),
+        { PausedBy: not null } => job,
+        _ when job.Failures?.HeldUntil > job.Clock => job,
+        { Current: null, Queued: null } => job,
+
+        // A manual run has covered it.
+        { Current: null, Queued: { } queued } when queued <= job.LastCompleted =>
+            (job with { Queued = null }).Skip(Occurrences.Single(queued), JobReason.Missed),
+        { Current: null, Queued: { } queued } => (job with { Current = new(queued), Queued = null }).Dispatch(ready),
+        { Current.RetryAt: not null, Queued: not null } =>
+            job.Close(JobOutcome.GivenUp, JobReason.Superseded).Then(one => one.Dispatch(ready)),
+        { Current: { } run } when run.RetryAt > job.Clock => job,
+        { Current: { } run } when job.Clock - run.Occurrence > job.Definition.StartingDeadline =>
+            (run.Attempt is null ? job.Close(JobOutcome.Skipped, JobReason.TooLate) : job.GiveUp(JobReason.TooLate))
+                .Then(one => one.Dispatch(ready)),
+        _ => job.Start(ready),
+    };
+
+    private static JobState Start(this JobState job, JobInput.Ready ready)
+    {
+        var run = job.Current!;
+        var maxDuration = job.Definition.MaxDuration
+            ?? Durations.Min(Durations.Max(job.Next - run.Occurrence, MinDefaultDuration), MaxDefaultDuration);
+        var number = (run.Attempt?.Number ?? 0) + 1;
+        var started = run with
+        {
+            Attempt = new(number, ready.Token, ready.Holder, ready.Process, job.Clock, AttemptPhase.Running),
+            StartedAt = run.StartedAt ?? job.Clock,
+            OverdueAt = run.Attempt is null ? job.Clock + maxDuration : run.OverdueAt,
+            RetryAt = null,
+        };
+        return job with { Current = started };
+    }
+
+    /// <remarks>The process may have lost the job by now. Its report counts as long as no other attempt has begun.</remarks>
+    private static Next End(this JobState job, Guid holder, AttemptReport report)
+    {
+        if (job.Current is not { Attempt: { Phase: not AttemptPhase.Reported } attempt } run) return job;
+        if ((attempt.Holder, attempt.Token) != (holder, report.Token)) return job;
+
+        var reported = run with { Attempt = attempt with { Phase = AttemptPhase.Reported, Duration = report.Duration } };
+        var ended = attempt.Phase == AttemptPhase.Dead ? job.TakeBackDeath(reported) : job with { Current = reported };
+        return report.Outcome switch
+        {
+            AttemptOutcome.Completed => ended.Complete(run.Occurrence),
+            AttemptOutcome.Failed when job.IsRunning => ended.Fail(report.Error, hasDied: false).With(new JobEffect.Move()),
+            AttemptOutcome.Failed => ended.Fail(report.Error, hasDied: false),
+            AttemptOutcome.Interrupted => ended,
+            _ => throw Unreachable.Case(report.Outcome),
+        };
+    }
+
+    /// <remarks>An occurrence that a wrong clock has made due must not cover the real ones before it.</remarks>
+    private static Next Complete(this JobState job, DateTimeOffset occurrence)
+    {
+        var last = occurrence - job.Clock > MaxClockError ? job.LastCompleted : occurrence;
+        return (job with { Failures = null, LastCompleted = last }).Close(JobOutcome.Completed, JobReason.None);
+    }
+
+    private static JobState TakeBackDeath(this JobState job, OpenRun run) => job with
+    {
+        Current = run with { Failures = run.Failures - 1, Error = run.Failures > 1 ? run.Error : null },
+        Failures = job.Failures is { Deaths: > 0 } failures ? failures with { Deaths = failures.Deaths - 1, HeldUntil = default } : null,
+    };
+
+    private static Next LoseOwner(this JobState job, bool hasDied)
+    {
+        if (job.Current is not { Attempt: { Phase: AttemptPhase.Running } attempt } run) return job;
+
+        var lost = attempt with { Phase = hasDied ? AttemptPhase.Dead : AttemptPhase.Cancelled, Duration = attempt.GetDuration(job.Clock) };
+        var rest = job with { Current = run with { Attempt = lost } };
+        return hasDied ? rest.Fail(CrashLoop.Error, hasDied: true) : rest;
+    }
+
+    /// <remarks>An exception delays only its occurrence. Deaths delay the whole job: the next occurrence may be as deadly.</remarks>
+    private static Next Fail(this JobState job, string error, bool hasDied)
+    {
+        var (run, now, before) = (job.Current!, job.Clock, job.Failures ?? new(job.Clock, job.Clock, error, Exceptions: 0, Deaths: 0));
+        var (count, deaths) = (run.Failures + 1, hasDied ? before.Deaths + 1 : 0);
+        var retryAt = hasDied ? default(DateTimeOffset?) : now + job.Definition.GetBackoff(count);
+        var failures = before with
+        {
+            Last = now,
+            Error = error,
+            Exceptions = before.Exceptions + (hasDied ? 0 : 1),
+            Deaths = deaths,
+            HeldUntil = deaths < CrashLoop.MinDeaths ? default : now + CrashLoop.GetBackoff(deaths),
+        };
+        var failed = job with
+        {
+            Current = run with { Failures = count, Error = error, RetryAt = retryAt, IsRequested = false },
+            Failures = failures,
+        };
+        return count < job.Definition.MaxAttempts ? failed : failed.GiveUp(JobReason.NoAttemptsLeft);
+    }
+
+    private static Next GiveUp(this JobState job, JobReason reason)
+    {
+        var failures = job.Failures ?? new(job.Clock, job.Clock, "an interruption", Exceptions: 0, Deaths: 0);
+        return (job with { Failures = failures with { HasGivenUp = true } }).Close(JobOutcome.GivenUp, reason);
+    }
+
+    private static Next Obey(this JobState job, JobAction action, string author) => action switch
+    {
+        JobAction.Run when job.IsRunning => new(job, new JobEffect.Refuse($"is running already, in {job.Current!.Attempt!.Process}")),
+        JobAction.Run => job with
+        {
+            Current = (job.Current ?? new(job.Clock) { Author = author }) with { IsRequested = true, RetryAt = null },
+            Failures = job.Failures is { } failures ? failures with { HeldUntil = default } : null,
+        },
+        JobAction.Pause => job.Pause(author),
+        JobAction.Resume when job.PausedBy is null => job,
+        JobAction.Resume => job with
+        {
+            PausedBy = null,
+            Skipping = job.Skipping?.Until > job.Clock ? job.Skipping : new(job.Clock, JobReason.Paused, job.PausedBy!),
+        },
+        JobAction.Skip(var occurrence) => job.SkipOne(occurrence.ToUnixTimeSeconds(), author),
+        _ => throw Unreachable.Case(action),
+    };
+
+    /// <remarks>A running attempt continues. Its retries wait for the end of the pause.</remarks>
+    private static Next Pause(this JobState job, string author)
+    {
+        var current = job.Current is { } run ? run with { IsRequested = false } : null;
+        var paused = job with { PausedBy = job.PausedBy ?? author, Current = current, Queued = null };
+        return paused.Skip(job.Queued is { } queued ? Occurrences.Single(queued) : null, JobReason.Paused, author);
+    }
+
+    /// <remarks>The operator names the occurrence, so a request that comes late, or twice, cannot hit the next one.</remarks>
+    private static Next SkipOne(this JobState job, long second, string author)
+    {
+        if (job.Current?.Occurrence.ToUnixTimeSeconds() == second)
+        {
+            var skipped = (job with { Failures = null }).Close(JobOutcome.Skipped, JobReason.Operator, author);
+            return job.IsRunning ? skipped.With(new JobEffect.Cancel()) : skipped;
+        }
+
+        if (job.Queued is { } queued && queued.ToUnixTimeSeconds() == second)
+            return (job with { Queued = null }).Skip(Occurrences.Single(queued), JobReason.Operator, author);
+        if (job.Next > job.Cursor && job.Next.ToUnixTimeSeconds() == second)
+            return job.Skipping?.Until >= job.Next ? job : job with { Skipping = new(job.Next, JobReason.Operator, author) };
+
+        var record = job.History.LastOrDefault(one =>
+            one.Occurrence.ToUnixTimeSeconds() <= second && second <= one.LastOccurrence.ToUnixTimeSeconds());
+        return record?.Outcome switch
+        {
+            // The operator accepts the loss, which ends the alarm.
+            JobOutcome.GivenUp when job.Current is null => job with { Failures = null },
+            JobOutcome.GivenUp or JobOutcome.Skipped => job,
+            JobOutcome.Completed => new(job, new JobEffect.Refuse("has completed that occurrence already")),
+            _ => new Next(job, new JobEffect.Refuse("can skip only its current or its next occurrence: rxraft jobs shows it")),
+        };
+    }
+
+    private static Next Close(this JobState job, JobOutcome outcome, JobReason reason, string? author = null)
+    {
+        var record = job.Current!.ToRecord(outcome, reason, job.Clock);
+        return (job with { Current = null }).Record(record with { Author = author ?? record.Author });
+    }
+
+    private static Next Skip(this JobState job, Occurrences? span, JobReason reason, string? author = null) => span is null
+        ? job
+        : job.Record(
+            new(span.First, JobOutcome.Skipped, reason, job.Clock) { LastOccurrence = span.Last, Count = span.Count, Author = author });
+
+    private static Next Record(this JobState job, JobRecord record)
+    {
+        var kept = job.History.Count < JobState.MaxHistory ? job.History : job.History.RemoveAt(0);
+        return new(job with { History = kept.Add(record), Totals = job.Totals.Add(record) }, new JobEffect.Recorded(record));
+    }
+}

@@ -1,0 +1,582 @@
+using System.Collections.Generic;
+using System.Diagnostics;
+using System.Diagnostics.Metrics;
+using System.Linq;
+using System.Reactive.Linq;
+using System.Threading;
+using System.Threading.Tasks;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using RxRaft.Testing;
+
+namespace RxRaft.Hosting;
+
+/// <summary>A job for 3 o'clock, and a singleton service. The simulation begins at midnight on the first of a month.</summary>
+public sealed class JobTests : IDisposable
+{
+    private readonly WorkerFleet fleet = new();
+    private readonly List<(string Process, JobRun Run)> starts = [];
+    private readonly Dictionary<string, SimulatedClient> clients = [];
+    private Action<JobOptions>? configure;
+    private Func<string, TimeProvider, CancellationToken, Task> work = (_, time, stop) => Task.Delay(TimeSpan.FromSeconds(8), time, stop);
+
+    private SimulatedCluster Cluster => fleet.Cluster;
+
+    /// <summary>The day, the hour and the attempt of each start.</summary>
+    private string Runs => string.Join(", ", starts.Select(one => $"{one.Run.Occurrence.Day}.{one.Run.Occurrence.Hour}#{one.Run.Attempt}"));
+
+    private SimulatedClient Owner => clients[starts[^1].Process];
+
+    private string Alarm => Cluster[fleet.Leader].Status.Alarms.SingleOrDefault(one => one.Kind == WorkerAlarms.JobOverdue)?.Message ?? "";
+
+    private string FailureAlarm =>
+        Cluster[fleet.Leader].Status.Alarms.SingleOrDefault(one => one.Kind == WorkerAlarms.JobFailing)?.Message ?? "";
+
+    private JobStatus Status => fleet.Operate(operations => operations.GetJobsAsync()).Single(job => job.Name == "report");
+
+    /// <summary>The day and the outcome of each record.</summary>
+    private string History => string.Join(", ", Status.History.Select(record => $"{record.Occurrence.Day} {record.Describe()}"));
+
+    public void Dispose() => fleet.Dispose();
+
+    [Fact]
+    public void Each_occurrence_runs_once()
+    {
+        AddReplicas("a", "b", "c");
+        foreach (var hours in new[] { 3, 24, 24 }) Skip(hours, seconds: 15);
+
+        Assert.Equal("1.3#1, 2.3#1, 3.3#1", Runs);
+        Assert.Equal("1 completed, 2 completed, 3 completed", History);
+        Assert.Equal((JobPhase.Waiting, 4), (Status.Phase, Status.Occurrence!.Value.Day));
+        Assert.Equal((starts[^1].Process, 1, 8), Status.History.Select(one => (one.Process, one.Attempts, one.Duration.Seconds)).Last());
+    }
+
+    [Fact]
+    public void Run_takes_three_log_entries()
+    {
+        work = (_, _, _) => Task.CompletedTask;
+        Add("a", raft => raft.AddJob<Report>("report", "*/10 * * * * *"));
+        fleet.Advance(15);
+        var before = Cluster[fleet.Leader].Status.CommitIndex.Value;
+
+        fleet.Advance(100);
+
+        Assert.InRange(Cluster[fleet.Leader].Status.CommitIndex.Value - before, 30UL, 31UL);       // the clock may need one more
+    }
+
+    [Theory]
+    [InlineData("kill"), InlineData("stop"), InlineData("pause"), InlineData("isolate")]
+    public void Interrupted_run_is_repeated_with_its_occurrence_and_a_higher_token(string fault)
+    {
+        work = (_, time, stop) => Task.Delay(TimeSpan.FromSeconds(20), time, stop);
+        configure = job => job.GracePeriod = TimeSpan.Zero;
+        AddReplicas("a", "b");
+        Skip(hours: 3, seconds: 3);
+
+        if (fault == "kill") Cluster.Kill(Owner);
+        else if (fault == "stop") Cluster.Stop(Owner);
+        else if (fault == "pause") Cluster.Pause(Owner, TimeSpan.FromSeconds(18));
+        else Cluster.Isolate(Owner);
+        fleet.Advance(45);
+
+        Assert.Equal("1.3#1, 1.3#2", Runs);
+        Assert.True(starts[1].Run.FencingToken > starts[0].Run.FencingToken);
+    }
+
+    [Fact]
+    public void Run_that_returns_because_of_its_token_is_not_complete()
+    {
+        work = (_, time, stop) => Task.WhenAny(Task.Delay(TimeSpan.FromSeconds(8), time, stop));
+        configure = job => job.GracePeriod = TimeSpan.Zero;
+        AddReplicas("a", "b");
+        Skip(hours: 3, seconds: 3);
+        Cluster.Stop(Owner);
+        fleet.Advance(15);
+
+        Assert.Equal("1.3#1, 1.3#2", Runs);
+    }
+
+    [Fact]
+    public void Run_that_completes_in_an_outage_of_the_cluster_is_not_repeated()
+    {
+        AddReplicas("a");
+        Skip(hours: 3, seconds: 6);
+        fleet.InterruptCluster(seconds: 30);
+
+        Assert.Equal("1.3#1", Runs);
+    }
+
+    [Fact]
+    public void Only_the_latest_of_the_missed_occurrences_runs()
+    {
+        AddReplicas("a");
+        Skip(hours: 3, seconds: 15);
+        Cluster.Stop(Owner);
+        fleet.Advance(1);
+        Skip(hours: 80, seconds: 5);
+        AddReplicas("b");
+        fleet.Advance(20);
+
+        Assert.Equal(("1.3#1, 4.3#1", starts[0].Run.Occurrence), (Runs, starts[1].Run.LastCompleted));
+        Assert.Equal(("1 completed, 2 skipped (missed), 4 completed", 2), (History, Status.History[1].Count));
+    }
+
+    [Fact]
+    public void Long_run_delays_the_next_one_and_is_overdue()
+    {
+        var end = new TaskCompletionSource();
+        work = (_, _, _) => end.Task;
+        AddReplicas("a", "b");
+        Skip(hours: 3, seconds: 70);
+        Assert.Equal("", Alarm);
+
+        Skip(hours: 24, seconds: 6);
+        Assert.Equal("1.3#1", Runs);
+        Assert.Matches("'report' was due at .*-01 03:00:00Z, and has not completed", Alarm);
+
+        Cluster.Invoke(Owner, _ => end.SetResult());
+        fleet.Advance(5);
+        Assert.Equal(("1.3#1, 2.3#1", ""), (Runs, Alarm));
+    }
+
+    [Fact]
+    public void Each_retry_goes_to_the_next_process()
+    {
+        work = (_, _, _) => starts.Count < 4 ? throw new TimeoutException() : Task.CompletedTask;
+        AddReplicas("a", "b", "c");
+        Skip(hours: 3, seconds: 80);
+
+        Assert.Equal((3, starts[0].Process), (starts.DistinctBy(start => start.Process).Count(), starts[3].Process));
+        Assert.Equal(("1 completed", 4, "TimeoutException"), (History, Status.History[0].Attempts, Status.History[0].Error));
+    }
+
+    [Fact]
+    public void Nightly_job_outlasts_an_hour_without_its_database()
+    {
+        work = (_, time, _) => time.GetUtcNow().Hour < 4 ? throw new TimeoutException() : Task.CompletedTask;
+        AddReplicas("a");
+        Skip(hours: 3, seconds: 75);
+        Assert.Contains("last with TimeoutException", FailureAlarm);
+
+        while (Status is { RetryAt: { } retry }) SkipTo(retry);
+
+        Assert.Equal(("1 completed", 10, ""), (History, starts.Count, FailureAlarm));
+    }
+
+    [Fact]
+    public void Occurrence_is_given_up_after_its_last_attempt_and_later_ones_run()
+    {
+        work = (_, _, _) => starts[^1].Run.Occurrence.Day == 1 ? throw new FormatException() : Task.CompletedTask;
+        configure = job => job.MaxAttempts = 2;
+        AddReplicas("a");
+        Skip(hours: 3, seconds: 60);
+        Assert.Contains("has given up an occurrence", FailureAlarm);
+
+        Skip(hours: 24, seconds: 10);
+        Assert.Equal(("1.3#1, 1.3#2, 2.3#1", "1 given up (no attempts left), 2 completed", ""), (Runs, History, FailureAlarm));
+    }
+
+    [Fact]
+    public void Short_outage_of_a_store_raises_no_alarm_for_a_frequent_job()
+    {
+        work = (_, _, _) => starts.Count <= 4 ? throw new TimeoutException() : Task.CompletedTask;
+        Add("a", raft => raft.AddJob<Report>("report", "*/5 * * * * *"));
+
+        Assert.False(Cluster.TryRunUntil(_ => FailureAlarm != "", TimeSpan.FromSeconds(40)));
+        Assert.Equal(4, Status.History.Count(record => record.Reason == JobReason.Superseded));
+    }
+
+    [Theory]
+    [InlineData("stop"), InlineData("outage")]
+    public void Planned_stop_or_outage_uses_up_no_attempt(string fault)
+    {
+        work = (_, time, stop) => Task.Delay(TimeSpan.FromSeconds(40), time, stop);
+        configure = job => job.MaxAttempts = 1;
+        AddReplicas("a", "b");
+        Skip(hours: 3, seconds: 3);
+
+        if (fault == "stop") Cluster.Stop(Owner);
+        else fleet.InterruptCluster(seconds: 30);
+        fleet.Advance(70);
+
+        Assert.Equal(("1.3#1, 1.3#2", "1 completed"), (Runs, History));
+    }
+
+    [Fact]
+    public void Death_of_its_process_uses_up_an_attempt()
+    {
+        configure = job => job.MaxAttempts = 1;
+        AddReplicas("a", "b");
+        Skip(hours: 3, seconds: 5);
+        Cluster.Kill(Owner);
+        fleet.Advance(20);
+
+        Assert.Equal(("1.3#1", "1 given up (no attempts left)", CrashLoop.Error), (Runs, History, Status.History[0].Error));
+    }
+
+    [Fact]
+    public void Run_may_finish_within_the_grace_period_of_a_shutdown()
+    {
+        AddReplicas("a", "b");
+        Skip(hours: 3, seconds: 3);
+        var owner = Owner;
+        Cluster.Stop(owner);
+        fleet.Advance(9);
+
+        Assert.Equal(("1.3#1", "1 completed", false), (Runs, History, Cluster.IsRunning(owner)));
+    }
+
+    [Fact]
+    public void Grace_period_ends_within_the_timeout_of_the_host()
+    {
+        work = (_, time, stop) => Task.Delay(TimeSpan.FromSeconds(60), time, stop);
+        foreach (var name in new[] { "a", "b" })
+            Add(name, raft => raft.AddJob<Report>("report", "0 3 * * *")
+                .Services.Configure<HostOptions>(host => host.ShutdownTimeout = TimeSpan.FromSeconds(6)));
+        Skip(hours: 3, seconds: 3);
+        Cluster.Stop(Owner);
+        fleet.Advance(5);
+
+        Assert.Equal("1.3#1, 1.3#2", Runs);
+    }
+
+    [Fact]
+    public void Run_that_is_marked_as_completed_counts_after_its_cancellation()
+    {
+        work = async (_, time, _) =>
+        {
+            await Task.Delay(TimeSpan.FromSeconds(26), time, CancellationToken.None);
+            starts[^1].Run.MarkCompleted();
+        };
+        AddReplicas("a", "b");
+        Skip(hours: 3, seconds: 3);
+        Cluster.Stop(Owner);
+        fleet.Advance(40);
+
+        Assert.Equal(("1.3#1", "1 completed"), (Runs, History));
+    }
+
+    [Fact]
+    public void Occurrence_after_its_starting_deadline_is_skipped()
+    {
+        configure = job => job.StartingDeadline = TimeSpan.FromHours(3);
+        AddReplicas("a");
+        Cluster.Stop(clients["a"]);
+        fleet.Advance(1);
+        Skip(hours: 12, seconds: 5);
+        AddReplicas("b");
+        Skip(hours: 15, seconds: 15);
+
+        Assert.Equal("1 skipped (after the starting deadline), 2 completed", History);
+    }
+
+    [Fact]
+    public void First_run_of_a_new_job_survives_an_outage()
+    {
+        foreach (var node in Cluster.Nodes) Cluster.Crash(node);
+        AddReplicas("a");
+        Skip(hours: 4, seconds: 5);
+        foreach (var node in Cluster.Nodes) Cluster.Restart(node);
+        fleet.Advance(25);
+
+        Assert.Equal("1 completed", History);
+    }
+
+    [Fact]
+    public void New_schedule_does_not_count_backwards()
+    {
+        work = (process, time, stop) => process == "old" ? Task.Delay(Timeout.InfiniteTimeSpan, time, stop) : Task.CompletedTask;
+        AddReplicas("old");
+        Skip(hours: 3, seconds: 5);
+        Skip(hours: 2, seconds: 5);
+        Add("new", raft => raft.AddJob<Report>("report", "0 4 * * *"));
+        Cluster.Stop(Owner);
+        fleet.Advance(30);
+
+        Assert.Equal(("1.3#1, 1.3#2", "0 4 * * *"), (Runs, Status.Cron));
+    }
+
+    [Fact]
+    public void Occurrences_without_an_owner_follow_the_old_schedule()
+    {
+        AddReplicas("old");
+        Cluster.Stop(clients["old"]);
+        fleet.Advance(1);
+        Skip(hours: 54, seconds: 5);
+        Add("new", raft => raft.AddJob<Report>("report", "0 4 * * *"));
+        fleet.Advance(15);
+
+        Assert.Equal(("3.3#1", "1 skipped (missed), 3 completed"), (Runs, History));
+    }
+
+    [Fact]
+    public void Paused_job_skips_its_occurrences_without_an_alarm()
+    {
+        AddReplicas("a");
+        fleet.Operate(operations => operations.PauseJobAsync("report", "ada"));
+        Skip(hours: 28, seconds: 70);
+        Assert.Equal(("paused by ada", ""), (Status.Describe(), Alarm));
+
+        fleet.Operate(operations => operations.ResumeJobAsync("report", "ada"));
+        fleet.Advance(2);
+        Skip(hours: 23, seconds: 15);
+        Assert.Equal(("1 skipped (paused by ada), 3 completed", 2), (History, Status.History[0].Count));
+    }
+
+    [Fact]
+    public void Operator_runs_a_job_outside_of_its_schedule_but_not_twice_at_a_time()
+    {
+        AddReplicas("a");
+        fleet.Operate(operations => operations.RunJobAsync("report", "ada"));
+        fleet.Advance(1);
+        Assert.Throws<RaftRequestException>(() => fleet.Operate(operations => operations.RunJobAsync("report", "bob")));
+
+        fleet.Advance(10);
+        Skip(hours: 3, seconds: 15);
+        Assert.Equal([true, false], starts.Select(start => start.Run.IsManual));
+        Assert.Equal(["ada", null], Status.History.Select(record => record.Author));
+    }
+
+    [Fact]
+    public void Observer_gets_the_history_and_then_each_new_record_once()
+    {
+        List<int> days = [];
+        AddReplicas("a");
+        Skip(hours: 3, seconds: 15);
+        Add("observer", raft => raft.AddWorkers());
+        Cluster.Invoke(clients["observer"], services =>
+            services.GetRequiredService<RaftWorkers>().ObserveJobHistory("report").Subscribe(record => days.Add(record.Occurrence.Day)));
+        Skip(hours: 24, seconds: 15);
+        fleet.InterruptCluster(seconds: 15);
+        Skip(hours: 24, seconds: 15);
+
+        Assert.Equal([1, 2, 3], days);
+    }
+
+    [Fact]
+    public void Each_attempt_has_a_trace_and_a_measurement()
+    {
+        List<string> spans = [], measurements = [];
+        using var traces = new ActivityListener
+        {
+            ShouldListenTo = source => source.Name == "RxRaft",
+            Sample = (ref options) => options.Name == "job traced" ? ActivitySamplingResult.AllData : ActivitySamplingResult.None,
+            ActivityStopped = span => spans.AddRange(span.OperationName == "job traced" ? [$"{span.Status}"] : []),
+        };
+        ActivitySource.AddActivityListener(traces);
+        work = (_, _, _) => starts.Count == 1 ? throw new FormatException() : Task.CompletedTask;
+        Add("a", raft => raft.AddJob<Report>("traced", "0 3 * * *"));
+        var meters = Cluster.Invoke(clients["a"], services => services.GetRequiredService<IMeterFactory>());
+        using var metrics = new MeterListener();
+        metrics.InstrumentPublished = (instrument, listener) =>
+        {
+            if (instrument.Meter.Scope == meters && instrument.Name == "rxraft.jobs.attempt.duration")
+                listener.EnableMeasurementEvents(instrument);
+        };
+        metrics.SetMeasurementEventCallback<double>((_, _, tags, _) =>
+            measurements.Add(string.Join(' ', tags.ToArray().Select(tag => tag.Value))));
+        metrics.Start();
+
+        Skip(hours: 3, seconds: 20);
+
+        Assert.Equal(["Error", "Unset"], spans);
+        Assert.Equal(["traced failed FormatException", "traced completed"], measurements);
+    }
+
+    [Fact]
+    public void Log_shows_the_next_runs_at_the_start()
+    {
+        List<string> lines = [];
+        Cluster.Events.OfType<SimulationEvent.Logged>().Subscribe(line => lines.Add(line.Message));
+
+        AddReplicas("a");
+
+        Assert.Matches(@"in UTC. Its next runs are: \w{3} \S+-01 03:00:00 \+00:00, .*-02 .*-03 ", string.Join('\n', lines));
+    }
+
+    [Fact]
+    public void Job_continues_after_a_wrong_wall_clock_was_corrected()
+    {
+        AddReplicas("a");
+        foreach (var days in new[] { 366, 0 })
+        {
+            foreach (var node in Cluster.Nodes) Cluster.SetWallClockOffset(node, TimeSpan.FromDays(days));
+            fleet.Advance(20);
+        }
+
+        Cluster.Stop(Owner);        // or wait for an hour
+        AddReplicas("b");
+        Skip(hours: 3, seconds: 15);
+
+        Assert.Equal(("31.3#1, 1.3#1", null), (Runs, starts[1].Run.LastCompleted));
+    }
+
+    [Fact]
+    public void Job_with_a_missing_dependency_fails_at_the_start()
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(new());
+        builder.Services.AddRaftClient(options => (options.Cluster, options.Addresses) = ("a", ["127.0.0.1:1"]))
+            .AddJob<Report>("a", "@daily");
+        using var host = builder.Build();
+
+        Assert.Contains("Report needs a RxRaft.Hosting.JobTests", Assert.Throws<InvalidOperationException>(host.Start).Message);
+    }
+
+    [Fact]
+    public void New_replica_does_not_interrupt_a_run()
+    {
+        Add("busy", raft => raft.AddJob<Report>("report", "0 3 * * *").AddJob<Report>("other", "0 0 1 6 *"));
+        Skip(hours: 3, seconds: 3);
+        AddReplicas("idle");
+        fleet.Advance(15);
+
+        Assert.Equal("1.3#1", Runs);
+    }
+
+    [Fact]
+    public void New_schedule_counts_from_its_deployment()
+    {
+        AddReplicas("old");
+        Skip(hours: 12, seconds: 15);
+        Add("new", raft => raft.AddJob<Report>("report", "0 4 * * *"));
+        Cluster.Stop(Owner);
+        fleet.Advance(5);
+        Skip(hours: 15, seconds: 15);
+        Assert.Equal("1.3#1", Runs);
+
+        Skip(hours: 1, seconds: 15);
+        Assert.Equal("1.3#1, 2.4#1", Runs);
+    }
+
+    [Fact]
+    public void Job_without_a_process_is_overdue_until_it_is_removed()
+    {
+        AddReplicas("a");
+        var refusal = Assert.Throws<RaftRequestException>(() => fleet.Operate(operations => operations.RemoveJobAsync("report")));
+        Assert.Contains("a still has the job", refusal.Message);
+
+        Cluster.Stop(clients["a"]);
+        fleet.Advance(1);
+        Skip(hours: 3, seconds: 70);
+        Assert.Contains("has not started", Alarm);
+
+        fleet.Operate(operations => operations.RemoveJobAsync("report"));
+        fleet.Advance(3);
+        Assert.Equal("", Alarm);
+        Assert.Throws<RaftRequestException>(() => fleet.Operate(operations => operations.RemoveJobAsync("report")));
+    }
+
+    [Theory]
+    [InlineData(true), InlineData(false)]
+    public void Skip_ends_only_the_occurrence_that_hangs_or_fails(bool hangs)
+    {
+        work = (_, time, stop) => starts[^1].Run.Occurrence.Day != 2 ? Task.CompletedTask
+            : hangs ? Task.Delay(Timeout.InfiniteTimeSpan, time, stop)
+            : throw new FormatException();
+        AddReplicas("a");
+        foreach (var hours in new[] { 3, 24, 30 }) Skip(hours, seconds: 8);
+
+        for (var repeats = 0; repeats < 2; repeats++)
+            fleet.Operate(operations => operations.SkipJobAsync("report", starts[1].Run.Occurrence, "ada"));
+        fleet.Advance(15);
+        Skip(hours: 18, seconds: 5);
+
+        Assert.Equal([1, 3, 4], Status.History.Where(one => one.Outcome == JobOutcome.Completed).Select(one => one.Occurrence.Day));
+        Assert.Equal(starts[0].Run.Occurrence, starts[^2].Run.LastCompleted);
+    }
+
+    [Fact]
+    public void Singleton_service_runs_in_one_live_process()
+    {
+        foreach (var name in new[] { "a", "b" }) Add(name, raft => raft.AddSingletonService<Report>("report"));
+        Assert.Single(starts);
+
+        Cluster.Kill(Owner);
+        fleet.Advance(12);
+        Assert.Equal(["a", "b"], starts.Select(start => start.Process));
+        Assert.True(starts[1].Run.FencingToken > starts[0].Run.FencingToken);
+    }
+
+    [Fact]
+    public void Mistakes_fail_at_the_registration()
+    {
+        var raft = new ServiceCollection().AddRaftClient(_ => { }).AddJob<Report>("report", "@daily").AddWorkers();
+
+        Assert.Throws<ArgumentException>("name", () => raft.AddJob<Report>("report", "@hourly"));
+        Assert.Throws<ArgumentException>("name", () => raft.AddSingletonService<Report>("a/b"));
+        Assert.Throws<ArgumentException>("cron", () => raft.AddJob<Report>("0 3 * * *", "swapped"));
+        Assert.Throws<ArgumentException>("configure", () => raft.AddJob<Report>("b", "@daily", configure: job => job.MaxAttempts = 0));
+        Assert.Contains("before any job", Assert.Throws<InvalidOperationException>(() => raft.AddWorkers(new())).Message);
+    }
+
+    [Fact]
+    public void Client_cannot_act_on_the_lease_or_the_job_of_another()
+    {
+        AddReplicas("a");
+        Add("stranger", raft => raft.AddWorkers());
+        var table = Cluster[fleet.Leader].GetPart(WorkersPart.Instance).LatestState.State;
+        var (id, member) = table.Groups["job:report"].Members.Single();
+        var (key, lease) = (new MemberKey("job:report", id), table.GetLease(member));
+        var owner = new JobOwner(key, lease.Holder, table.Groups[key.Group].Records[0].Assignment!.Token);
+        var renew = new LeaseCommand.Renew(lease, KnownToken: 0, Released: default, SeenToken: 0);
+        WorkerCommand[] commands =
+        [
+            new WorkerCommand.Report(lease, Sequence: 99, Node: 0, default, default), new WorkerCommand.Drain(0),
+            new WorkerCommand.ForLeases(new LeaseCommand.Open(lease with { Number = 9 }, TimeSpan.FromSeconds(1), "", 0)),
+            new WorkerCommand.ForLeases(new LeaseCommand.Close(lease)),
+            new WorkerCommand.ForLeases(new LeaseCommand.Release(lease, default)),
+            new WorkerCommand.ForLeases(new LeaseCommand.Revoke(lease)), new WorkerCommand.ForLeases(renew),
+            new WorkerCommand.AdvanceJob(owner, table.Jobs[key.Group].Definition, default, Calendar: null),
+            new WorkerCommand.EndAttempt(key.Group, lease.Holder, new(Token: 0, AttemptOutcome.Completed, default)),
+            new WorkerCommand.SteerJob(key.Group, new JobAction.Pause(), "ada"), new WorkerCommand.RemoveJob(key.Group),
+        ];
+
+        foreach (var command in commands)
+            Assert.Equal(RejectionCause.NotAllowed, Assert.Throws<RaftRequestException>(() => Propose(command)).Cause);
+        Assert.Contains("its own leases", $"{Call(one => one.TryRenewAsync(RenewalFormat.WriteRequest(renew), default))}");
+
+        WorkerResult Propose(WorkerCommand command) => Call(client => client.ProposeAsync(command));
+
+        T Call<T>(Func<RaftClient<WorkerTable, WorkerCommand, WorkerResult>, Task<T>> request) =>
+            Cluster.Await(Cluster.Invoke(clients["stranger"], services =>
+                request((RaftClient<WorkerTable, WorkerCommand, WorkerResult>)
+                    services.GetRequiredService<IRaftClient<WorkerTable, WorkerCommand, WorkerResult>>())));
+    }
+
+    private void AddReplicas(params string[] names)
+    {
+        foreach (var name in names) Add(name, raft => raft.AddJob<Report>("report", "0 3 * * *", configure: configure));
+    }
+
+    private void Add(string name, Action<RaftClusterBuilder> register)
+    {
+        clients[name] = Cluster.AddClient(name, services =>
+            register(services.AddScoped(own => new Report(this, name, own.GetRequiredService<TimeProvider>())).AddRaftClient(_ => { })));
+        fleet.Advance(1);
+    }
+
+    private void SkipTo(DateTimeOffset date)
+    {
+        var now = Cluster.Invoke(fleet.Leader, services => services.GetRequiredService<TimeProvider>().GetUtcNow());
+        Cluster.AdvanceWallClock(Durations.Max(date - now, TimeSpan.Zero));
+        fleet.Advance(7);
+    }
+
+    private void Skip(int hours, int seconds)
+    {
+        Cluster.AdvanceWallClock(TimeSpan.FromHours(hours));
+        fleet.Advance(seconds);
+    }
+
+    private sealed class Report(JobTests test, string process, TimeProvider time) : IScheduledJob, ISingletonService
+    {
+        public Task ExecuteAsync(JobRun run, CancellationToken cancellationToken)
+        {
+            test.starts.Add((process, run));
+            return test.work(process, time, cancellationToken);
+        }
+
+        public Task ExecuteAsync(long fencingToken, CancellationToken cancellationToken) =>
+            ExecuteAsync(new JobRun(default, fencingToken), cancellationToken);
+    }
+}
