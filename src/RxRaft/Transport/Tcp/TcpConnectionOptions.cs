@@ -7,7 +7,7 @@ namespace RxRaft.Transport;
 public record TcpConnectionOptions
 {
     /// <summary>
-    /// Maximum size of one frame in bytes, including its header of 12 bytes. 4 KiB to 1 GiB; default: 4 MiB. Use the same value
+    /// Maximum size of one frame in bytes, including its header of 12 bytes. 4 KiB to 64 MiB; default: 4 MiB. Use the same value
     /// for all nodes: a node that receives a larger frame closes the connection.
     /// </summary>
     /// <remarks>
@@ -82,8 +82,8 @@ public record TcpConnectionOptions
     /// <summary>An error message for each of these options that is invalid, with its value.</summary>
     private protected Seq<string> ConnectionProblems =>
         Seq<(bool IsInvalid, string Message)>(
-            (MaxFrameBytes is < 4 << 10 or > 1 << 30,
-                TextFormat.Invariant($"{nameof(MaxFrameBytes)} is {MaxFrameBytes}: it must be 4096 to 1073741824")),
+            (MaxFrameBytes is < 4 << 10 or > 64 << 20,
+                TextFormat.Invariant($"{nameof(MaxFrameBytes)} is {MaxFrameBytes}: it must be 4096 to 67108864")),
             (MaxQueuedBytes < MaxFrameBytes || MaxQueuedBytes > 1 << 30, TextFormat.Invariant(
                 $"{nameof(MaxQueuedBytes)} is {MaxQueuedBytes}: it must be {nameof(MaxFrameBytes)} to 1073741824")),
             (MaxConcurrentHandshakes <= 0, TextFormat.Invariant(
