@@ -37,7 +37,7 @@ internal sealed class JobEndpoints(RaftOperations operations)
     public Task<IResult> Skip(string name, string occurrence, HttpRequest request, CancellationToken aborted) =>
         DateTimeOffset.TryParse(occurrence, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
             ? AnswerAsync(operations.SkipJobAsync(name, time, AuditLog.GetAuthor(request), aborted), aborted)
-            : throw new BadHttpRequestException("The occurrence is no time: write it as in 2027-03-01T03:00:00Z");
+            : throw new BadHttpRequestException("The occurrence is not a valid time: write it like 2027-03-01T03:00:00Z");
 
     public Task<IResult> Remove(string name, CancellationToken aborted) => AnswerAsync(operations.RemoveJobAsync(name, aborted), aborted);
 

@@ -23,39 +23,39 @@ public static class RaftJobOperations
     /// <summary>Runs a job now, also if it is paused. If an occurrence waits for a retry, that one gets an attempt.</summary>
     /// <param name="operations">Those of any node.</param>
     /// <param name="name">As it was passed to <c>AddJob</c>.</param>
-    /// <param name="author">Who asks for it. The history of the job shows that.</param>
+    /// <param name="author">The operator's name. The history shows it for manual runs and for skipped occurrences.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <exception cref="RaftRequestException">The request has failed, there is no such job, or it is running.</exception>
-    /// <remarks>It returns before the run starts. The schedule stays as it is.</remarks>
+    /// <remarks>It does not wait for the run. If the run completes, an earlier occurrence that still waits is skipped.</remarks>
     public static Task RunJobAsync(
         this RaftOperations operations, string name, string author, CancellationToken cancellationToken = default) =>
-        SteerAsync(operations, name, new JobAction.Run(), author, cancellationToken);
+        ControlAsync(operations, name, new JobAction.Run(), author, cancellationToken);
 
     /// <summary>Lets a job start no attempt until it is resumed. A running one continues. Occurrences meanwhile are skipped.</summary>
     /// <inheritdoc cref="RunJobAsync" path="/param"/>
     /// <exception cref="RaftRequestException">The request has failed, or there is no such job.</exception>
     public static Task PauseJobAsync(
         this RaftOperations operations, string name, string author, CancellationToken cancellationToken = default) =>
-        SteerAsync(operations, name, new JobAction.Pause(), author, cancellationToken);
+        ControlAsync(operations, name, new JobAction.Pause(), author, cancellationToken);
 
     /// <summary>Ends the pause of a job. It continues with an occurrence that it had begun, or else with the next one.</summary>
     /// <inheritdoc cref="RunJobAsync" path="/param"/>
     /// <exception cref="RaftRequestException">The request has failed, or there is no such job.</exception>
     public static Task ResumeJobAsync(
         this RaftOperations operations, string name, string author, CancellationToken cancellationToken = default) =>
-        SteerAsync(operations, name, new JobAction.Resume(), author, cancellationToken);
+        ControlAsync(operations, name, new JobAction.Resume(), author, cancellationToken);
 
     /// <summary>Skips one occurrence of a job, and cancels its attempt if it has one. All others stay as they are.</summary>
     /// <param name="operations">Those of any node.</param>
     /// <param name="name">As it was passed to <c>AddJob</c>.</param>
     /// <param name="occurrence">The current or the next one. For one that was given up, this only ends the alarm.</param>
-    /// <param name="author">Who asks for it. The history of the job shows that.</param>
+    /// <param name="author">The operator's name. The history shows it for manual runs and for skipped occurrences.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <exception cref="RaftRequestException">The request has failed, there is no such job or occurrence, or that is completed.</exception>
     public static Task SkipJobAsync(
         this RaftOperations operations, string name, DateTimeOffset occurrence, string author,
         CancellationToken cancellationToken = default) =>
-        SteerAsync(operations, name, new JobAction.Skip(occurrence), author, cancellationToken);
+        ControlAsync(operations, name, new JobAction.Skip(occurrence), author, cancellationToken);
 
     /// <summary>Removes a job that no process has any more, with its history and its alarms.</summary>
     /// <param name="operations">Those of any node.</param>
@@ -73,11 +73,11 @@ public static class RaftJobOperations
 
     private static string GetGroup(string name) => JobState.GroupPrefix + (name ?? throw new ArgumentNullException(nameof(name)));
 
-    private static Task SteerAsync(
+    private static Task ControlAsync(
         RaftOperations operations, string name, JobAction action, string author, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(author);
-        return ProposeAsync(operations, new WorkerCommand.SteerJob(GetGroup(name), action, author), cancellationToken);
+        return ProposeAsync(operations, new WorkerCommand.ControlJob(GetGroup(name), action, author), cancellationToken);
     }
 
     private static async Task ProposeAsync(RaftOperations operations, WorkerCommand command, CancellationToken cancellationToken)

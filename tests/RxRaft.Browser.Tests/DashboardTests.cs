@@ -44,7 +44,7 @@ public sealed class DashboardTests(PublishedSite site) : PageTest(site)
         var import = Page.Locator("#jobs [data-job=import]");
 
         await Expect(import.Locator("rect.completed").First).ToBeVisibleAsync();
-        await Expect(import.Locator("rect.given-up title").First).ToContainTextAsync("failed with FormatException");
+        await Expect(import.Locator("rect.given-up title").First).ToContainTextAsync("last failure: FormatException");
         await Expect(import.Locator("rect.skipped").First).ToBeVisibleAsync();
 
         await app.Services.GetRequiredService<RaftOperations>().PauseJobAsync("invoices", "<ada>");
@@ -81,15 +81,15 @@ public sealed class DashboardTests(PublishedSite site) : PageTest(site)
         return app;
     }
 
-    /// <summary>Of five runs, one fails, and one takes so long that the next is missed.</summary>
-    private sealed class Import : IScheduledJob
+    /// <summary>Of five runs, one fails, and one is skipped while it runs.</summary>
+    private sealed class Import(RaftOperations operations) : IScheduledJob
     {
         private static int runs;
 
         public Task ExecuteAsync(JobRun run, CancellationToken cancellationToken) => (Interlocked.Increment(ref runs) % 5) switch
         {
             2 => throw new FormatException(),
-            3 => Task.Delay(2_200, cancellationToken),
+            3 => operations.SkipJobAsync("import", run.Occurrence, "ada", cancellationToken),
             _ => Task.CompletedTask,
         };
     }

@@ -93,7 +93,7 @@ public sealed class DataCommandTests(DataCommandTests.Service service) : IClassF
     {
         await Replicas.WaitUntil(async () => (await Run("jobs")).Output.Contains("waiting", StringComparison.Ordinal));
         (await Run("jobs", "pause", "report")).Succeeds("Paused 'report'");
-        Assert.Matches(@"^report +0 3 29 2 \* +UTC +\S+-02-29T03:00:00Z +- +paused by an operator at 127", (await Run("jobs")).Lines[1]);
+        Assert.Matches(@"^report +0 3 29 2 \* +UTC +- +- +paused by an operator at 127", (await Run("jobs")).Lines[1]);
 
         (await Run("jobs", "run", "report")).Succeeds();
         await Replicas.WaitUntil(async () => (await Run("jobs", "history", "report")).Lines.Length == 3);
@@ -101,7 +101,7 @@ public sealed class DataCommandTests(DataCommandTests.Service service) : IClassF
 
         (await Run("jobs", "resume", "report")).Succeeds();
         (await Run("jobs", "skip", "report")).Fails(ExitCode.Usage, "rxraft jobs skip report 20");
-        (await Run("jobs", "skip", "report", "2001-01-01")).Fails(ExitCode.Refused, "only its current or its next occurrence");
+        (await Run("jobs", "skip", "report", "2001-01-01")).Fails(ExitCode.Refused, "can skip only the first occurrences");
         (await Run("jobs", "skip", "report", Regex.Match((await Run("jobs")).Output, @"\S+Z").Value)).Succeeds();
         (await Run("jobs")).Succeeds("waiting, will skip");
         (await Run("jobs", "remove", "report")).Fails(ExitCode.Refused, "still has the job 'report'");

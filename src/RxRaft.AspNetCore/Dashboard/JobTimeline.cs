@@ -50,7 +50,7 @@ internal sealed class JobTimeline
         + (record.Count > 1 ? Invariant($", {record.Count:N0} occurrences") : "")
         + (record.Attempts > 0 ? $", {DashboardModel.FormatSeconds(record.Duration.TotalSeconds)} in {record.Process}" : "")
         + (record.Attempts > 1 ? Invariant($", {record.Attempts} attempts") : "")
-        + (record.Error is null ? "" : $", failed with {record.Error}");
+        + (record.Error is null ? "" : $", last failure: {record.Error}");
 
     /// <param name="X">A length for SVG.</param>
     /// <param name="Kind">Its class in the style sheet.</param>

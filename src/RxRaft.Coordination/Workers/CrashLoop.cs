@@ -1,20 +1,31 @@
 namespace RxRaft.Hosting;
 
 /// <summary>Slows down work that kills one process after another, as by running out of memory, so that a quorum stays.</summary>
+/// <remarks>It limits the rate of the deaths, so the time that the work has run counts towards its backoff.</remarks>
 internal static class CrashLoop
 {
     /// <summary>So many deaths in a row are a loop. Two can be chance, and must not delay a failover.</summary>
     public const int MinDeaths = 3;
 
-    public const string Error = "the death of its process";
+    /// <summary>The cluster sees only that a lease has expired.</summary>
+    public const string Error = "a process that died or was cut off";
 
     /// <summary>Longer than the five minutes that Kubernetes waits at most before a restart.</summary>
-    public static readonly TimeSpan MaxBackoff = TimeSpan.FromMinutes(6);
+    public static readonly TimeSpan MaxSpacing = TimeSpan.FromMinutes(6);
 
-    /// <summary>The first delay of Kubernetes, which doubles in the same way.</summary>
-    private static readonly TimeSpan FirstBackoff = TimeSpan.FromSeconds(10);
+    /// <summary>The second delay of Kubernetes, which doubles in the same way.</summary>
+    private static readonly TimeSpan FirstSpacing = TimeSpan.FromSeconds(20);
+
+    /// <summary>Returns the number of deaths in a row, with one more. A long run starts the count again.</summary>
+    /// <param name="runTime">From the start of the work to the expiry of its lease.</param>
+    public static int Count(int earlierDeaths, TimeSpan runTime) => runTime < MaxSpacing ? earlierDeaths + 1 : 1;
 
     /// <summary>Returns the time between the latest of so many deaths and the next run.</summary>
-    public static TimeSpan GetBackoff(int deaths) =>
-        deaths < MinDeaths ? TimeSpan.Zero : Durations.Min(FirstBackoff * (1 << Math.Min(deaths - MinDeaths, 10)), MaxBackoff);
+    public static TimeSpan GetBackoff(int deaths, TimeSpan runTime)
+    {
+        if (deaths < MinDeaths) return TimeSpan.Zero;
+
+        var spacing = Durations.Min(FirstSpacing * (1 << Math.Min(deaths - MinDeaths, 10)), MaxSpacing);
+        return Durations.Max(spacing - runTime, TimeSpan.Zero);
+    }
 }

@@ -15,6 +15,9 @@ internal static class GroupBalancer
     /// <summary>A death within this time after a member's first lifetime is early. In a crash loop, a new member waits as long.</summary>
     private static readonly TimeSpan MinUptime = TimeSpan.FromSeconds(30);
 
+    /// <summary>A process that dies within this time after its join has a defect of its own. Its partitions are not to blame.</summary>
+    private static readonly TimeSpan StartTime = TimeSpan.FromSeconds(2);
+
     private static readonly TimeSpan AbandonedMemory = TimeSpan.FromHours(1);
 
     /// <summary>So many equal members are compared by the load of their processes. Their ids are random, so it is a fair sample.</summary>
@@ -100,7 +103,7 @@ internal static class GroupBalancer
     }
 
     private static int CountRecentCrashes(this GroupEditor group) =>
-        group.Now < group.State.LastEarlyCrash + CrashLoop.MaxBackoff ? group.State.EarlyCrashes : 0;
+        group.Now < group.State.LastEarlyCrash + CrashLoop.MaxSpacing ? group.State.EarlyCrashes : 0;
 
     /// <summary>Releases a partition, and counts the deaths of its owners. Work that kills them may well report progress first.</summary>
     /// <remarks>A job counts for itself, because it knows whether it was running.</remarks>
@@ -109,17 +112,19 @@ internal static class GroupBalancer
         JobTable.LoseOwner(group.Table, group.Name, hasDied);
         var record = group.State.Records[number];
         var hasRun = group.Now >= record.RunsFrom;
-        if (!hasRun || !hasDied || group.Table.State.Jobs.ContainsKey(group.Name))
+        var diedAtStart = group.Now < group.State.Members[record.Owner!.Value].ProvenAt + StartTime;
+        if (!hasRun || !hasDied || diedAtStart || group.Table.State.Jobs.ContainsKey(group.Name))
         {
-            group.Release(number, deaths: hasRun ? null : record.Deaths);
+            group.Release(number, deaths: hasRun && !hasDied ? null : record.Deaths);
             return;
         }
 
-        var earlier = group.Now < record.RunsFrom + CrashLoop.MaxBackoff ? record.Deaths : null;
-        var count = earlier?.Count + 1 ?? 1;
-        var (since, date) = earlier is null ? (group.Now, group.Table.Context.WallClock) : (earlier.Since, earlier.SinceDate);
-        group.Release(number, new(count, since, date, HeldUntil: group.Now + CrashLoop.GetBackoff(count)));
-        if (count >= CrashLoop.MinDeaths)
+        var runTime = group.Now - record.RunsFrom;
+        var count = CrashLoop.Count(record.Deaths?.Count ?? 0, runTime);
+        var backoff = CrashLoop.GetBackoff(count, runTime);
+        var (since, date) = count == 1 ? (group.Now, group.Table.Context.WallClock) : (record.Deaths!.Since, record.Deaths.SinceDate);
+        group.Release(number, new(count, since, date, HeldUntil: group.Now + backoff));
+        if (backoff > TimeSpan.Zero)
             group.SetFailure(number, new(count, since, date, group.Now, CrashLoop.Error, record.Failure?.ReportsProgress ?? false));
     }
 

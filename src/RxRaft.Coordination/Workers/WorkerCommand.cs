@@ -6,7 +6,7 @@ namespace RxRaft.Hosting;
 [JsonDerivedType(typeof(Report), "report"), JsonDerivedType(typeof(Drain), "drain"), JsonDerivedType(typeof(Review), "review")]
 [JsonDerivedType(typeof(ForLeases), "leases")]
 [JsonDerivedType(typeof(AdvanceJob), "advance-job"), JsonDerivedType(typeof(EndAttempt), "end-attempt")]
-[JsonDerivedType(typeof(SteerJob), "steer-job"), JsonDerivedType(typeof(RemoveJob), "remove-job")]
+[JsonDerivedType(typeof(ControlJob), "control-job"), JsonDerivedType(typeof(RemoveJob), "remove-job")]
 [JsonDerivedType(typeof(ReviewJobs), "review-jobs")]
 internal abstract record WorkerCommand
 {
@@ -33,7 +33,7 @@ internal abstract record WorkerCommand
 
     public sealed record EndAttempt(string Group, Guid Holder, AttemptReport Attempt) : WorkerCommand;
 
-    public sealed record SteerJob(string Group, JobAction Action, string Author) : WorkerCommand;
+    public sealed record ControlJob(string Group, JobAction Action, string Author) : WorkerCommand;
 
     public sealed record RemoveJob(string Group) : WorkerCommand;
 

@@ -11,6 +11,6 @@ namespace RxRaft.Hosting;
 [JsonSerializable(typeof(ProcessView))]
 [JsonSerializable(typeof(GroupMember[]))]
 [JsonSerializable(typeof(Share[]))]
-[JsonSerializable(typeof(JobCall))]
+[JsonSerializable(typeof(DueNotice))]
 [JsonSerializable(typeof(JobRecord[]))]
 internal sealed partial class WorkerJson : JsonSerializerContext;

@@ -31,10 +31,12 @@ internal static partial class WorkerLog
 
     /// <summary>Logs occurrences that were given up or skipped.</summary>
     public static void Write(this ILogger logger, string job, JobRecord record) =>
-        logger.OccurrencesLost(job, record.Describe(), record.Count, record.Occurrence, record.LastOccurrence);
+        logger.OccurrencesLost(job, record.Count, record.Occurrence, record.LastOccurrence, record.Describe());
 
-    [LoggerMessage(90, LogLevel.Information, "The job '{Job}' starts attempt {Attempt} of {Occurrence:O}, with the token {Token}")]
-    public static partial void JobStarted(this ILogger logger, string job, int attempt, DateTimeOffset occurrence, long token);
+    [LoggerMessage(90, LogLevel.Information,
+        "The job '{Job}' starts attempt {Attempt} of {Occurrence:u}, with the token {Token}. Last failure: {Failure}")]
+    public static partial void JobStarted(
+        this ILogger logger, string job, int attempt, DateTimeOffset occurrence, long token, string failure);
 
     [LoggerMessage(93, LogLevel.Information, "The job '{Job}' has the schedule '{Cron}' in {TimeZone}. Its next runs are: {Occurrences}")]
     public static partial void JobScheduled(this ILogger logger, string job, string cron, string timeZone, string occurrences);
@@ -42,20 +44,20 @@ internal static partial class WorkerLog
     [LoggerMessage(94, LogLevel.Information, "The shutdown waits up to {GracePeriod} for the running attempt of the job '{Job}'")]
     public static partial void JobDelaysShutdown(this ILogger logger, string job, TimeSpan gracePeriod);
 
-    [LoggerMessage(91, LogLevel.Information, "The job '{Job}' has completed {Occurrence:O} in {Duration}")]
+    [LoggerMessage(91, LogLevel.Information, "The job '{Job}' has completed {Occurrence:u} in {Duration}")]
     private static partial void JobCompleted(
         this ILogger logger, Exception? failure, string job, DateTimeOffset occurrence, TimeSpan duration);
 
-    [LoggerMessage(95, LogLevel.Error, "The job '{Job}' has failed in attempt {Attempt} of {Occurrence:O}, with {Error}")]
+    [LoggerMessage(95, LogLevel.Error, "The job '{Job}' has failed in attempt {Attempt} of {Occurrence:u}, with {Error}")]
     private static partial void JobFailed(
         this ILogger logger, Exception? failure, string job, int attempt, DateTimeOffset occurrence, string error);
 
-    [LoggerMessage(96, LogLevel.Information, "The job '{Job}' was interrupted in attempt {Attempt} of {Occurrence:O}")]
+    [LoggerMessage(96, LogLevel.Information, "The job '{Job}' was interrupted in attempt {Attempt} of {Occurrence:u}")]
     private static partial void JobInterrupted(this ILogger logger, Exception? failure, string job, int attempt, DateTimeOffset occurrence);
 
-    [LoggerMessage(92, LogLevel.Warning, "The job '{Job}' has {Outcome}: {Count} occurrence(s) from {First:O} to {Last:O}")]
+    [LoggerMessage(92, LogLevel.Warning, "The job '{Job}' did not complete {Count} occurrence(s) from {First:u} to {Last:u}: {Outcome}")]
     private static partial void OccurrencesLost(
-        this ILogger logger, string job, string outcome, int count, DateTimeOffset first, DateTimeOffset last);
+        this ILogger logger, string job, int count, DateTimeOffset first, DateTimeOffset last, string outcome);
 
     [LoggerMessage(70, LogLevel.Information, "This process has joined the group '{Group}' as {Member}")]
     private static partial void GroupJoined(this ILogger logger, string group, string member);

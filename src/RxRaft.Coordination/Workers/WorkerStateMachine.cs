@@ -38,7 +38,7 @@ internal sealed class WorkerStateMachine(WorkerLimits limits)
         WorkerCommand.ForLeases(var inner) => inner.IsAllowed(isOwn),
         WorkerCommand.AdvanceJob advance => isOwn(advance.Owner.Holder),
         WorkerCommand.EndAttempt end => isOwn(end.Holder),
-        WorkerCommand.SteerJob or WorkerCommand.RemoveJob => false,
+        WorkerCommand.ControlJob or WorkerCommand.RemoveJob => false,
         WorkerCommand.Drain or WorkerCommand.Review or WorkerCommand.ReviewJobs => false,
         _ => throw Unreachable.Case(command),
     };
@@ -67,7 +67,7 @@ internal sealed class WorkerStateMachine(WorkerLimits limits)
             WorkerCommand.ForLeases(var inner) => Edit(editor => ApplyToLeases(editor, inner)),
             WorkerCommand.AdvanceJob advance => Edit(editor => JobTable.Advance(editor, advance)),
             WorkerCommand.EndAttempt end => Edit(editor => JobTable.End(editor, end)),
-            WorkerCommand.SteerJob steer => Edit(editor => JobTable.Steer(editor, steer)),
+            WorkerCommand.ControlJob control => Edit(editor => JobTable.Control(editor, control)),
             WorkerCommand.RemoveJob(var group) => Edit(editor => JobTable.Remove(editor, group)),
             WorkerCommand.ReviewJobs => Edit(JobTable.Review),
             _ => throw Unreachable.Case(command),

@@ -20,8 +20,8 @@ internal static class WorkersPart
     public static readonly RaftQuery<WorkerTable, string, Share[]> Shares =
         new RaftQuery<WorkerTable, string, Share[]>("shares", (table, group) => [.. GetShares(table, group)]).ChangedBy(FindChangedGroups);
 
-    public static readonly RaftQuery<WorkerTable, string, JobCall> JobCalls =
-        new RaftQuery<WorkerTable, string, JobCall>("job-call", GetCall).ChangedBy(FindChangedJobs);
+    public static readonly RaftQuery<WorkerTable, string, DueNotice> DueNotices =
+        new RaftQuery<WorkerTable, string, DueNotice>("due-notice", GetDueNotice).ChangedBy(FindChangedJobs);
 
     public static readonly RaftQuery<WorkerTable, string, JobRecord[]> JobHistories =
         new RaftQuery<WorkerTable, string, JobRecord[]>("job-history", (table, group) => [.. GetHistory(table, group)])
@@ -29,7 +29,7 @@ internal static class WorkersPart
                 FindChangedJobs(before, after).Where(group => GetHistory(before, group) != GetHistory(after, group)));
 
     public static readonly RaftPart<WorkerTable, WorkerCommand, WorkerResult> Instance =
-        new("workers", new WorkerStateMachine(new()), Assignments, Members, Shares, JobCalls, JobHistories) { Describe = Describe };
+        new("workers", new WorkerStateMachine(new()), Assignments, Members, Shares, DueNotices, JobHistories) { Describe = Describe };
 
     public static string GetName(PartitionState state) => $"{state}".ToLowerInvariant();
 
@@ -63,8 +63,8 @@ internal static class WorkersPart
         }
     }
 
-    private static JobCall GetCall(WorkerTable table, string group) =>
-        new(table.Jobs.GetValueOrDefault(group) is { IsDue: true } job ? job.GetCue() : null);
+    private static DueNotice GetDueNotice(WorkerTable table, string group) =>
+        new(table.Jobs.GetValueOrDefault(group) is { IsDue: true } job ? job.GetPosition() : null);
 
     private static ImmutableList<JobRecord> GetHistory(WorkerTable table, string group) =>
         table.Jobs.GetValueOrDefault(group)?.History ?? [];

@@ -4,19 +4,19 @@ using System.Net.Http;
 
 namespace RxRaft.Tool;
 
-/// <summary>The commands that show and steer the scheduled jobs of a running cluster.</summary>
+/// <summary>The commands that show and manage the scheduled jobs of a running cluster.</summary>
 internal static class JobCommands
 {
     private const string Missing = "-";
 
-    public static Command Create() => new Command("jobs", "List the scheduled jobs, or steer one of them.")
+    public static Command Create() => new Command("jobs", "List the scheduled jobs, or manage one of them.")
     {
         CreateHistory(),
         CreateChange("run", "Run a job now, also if it is paused.", HttpMethod.Put, "/run",
             name => $"'{name}' is due now. rxraft jobs history {name} shows how it ends."),
         CreateChange("pause", "Start no further attempts of a job. A running one continues.", HttpMethod.Put, "/pause",
             name => $"Paused '{name}'. Its occurrences are skipped until rxraft jobs resume {name}."),
-        CreateChange("resume", "End the pause of a job.", HttpMethod.Delete, "/pause", name => $"Resumed '{name}'."),
+        CreateChange("resume", "End the pause of a job.", HttpMethod.Delete, "/pause", name => $"'{name}' is no longer paused."),
         CreateSkip(),
         CreateChange("remove", "Remove a job that no process has any more, with its history.", HttpMethod.Delete, "",
             name => $"Removed '{name}'."),
@@ -34,12 +34,12 @@ internal static class JobCommands
     private static Command CreateHistory()
     {
         var name = CreateName();
-        return new Command("history", "Show how the latest occurrences of a job have ended, newest first.") { name }
+        return new Command("history", "Show how the latest occurrences of a job have ended, latest record first.") { name }
             .WithConnectionOptions().WithAction(async (input, output, cancellationToken) =>
             {
                 using var client = input.Connect();
                 var job = await client.ReadAsync<JobStatus>(GetPath(input.GetRequiredValue(name)), cancellationToken);
-                string[] headings = ["OCCURRENCE", "OUTCOME", "ATTEMPTS", "STARTED", "TOOK", "PROCESS", "ERROR"];
+                string[] headings = ["OCCURRENCE", "OUTCOME", "ATTEMPTS", "FIRST START", "LAST TOOK", "LAST PROCESS", "LAST FAILURE"];
                 string[] open =
                 [
                     Format(job.Occurrence), job.Describe(), $"{job.Attempts}", Format(job.StartedAt), Missing, job.Process ?? Missing,
@@ -67,8 +67,8 @@ internal static class JobCommands
     private static Command CreateSkip()
     {
         var name = CreateName();
-        var time = DataCommands.CreateOptional("occurrence", "From rxraft jobs, such as 2027-03-01T03:00:00Z. In UTC without an offset.");
-        return new Command("skip", "Skip the current or the next occurrence of a job, and cancel its attempt.") { name, time }
+        var time = DataCommands.CreateOptional("occurrence", "From rxraft jobs, such as 2027-03-01T03:00:00Z. The default zone is UTC.");
+        return new Command("skip", "Skip the current or next occurrence of a job for good, and cancel its attempt.") { name, time }
             .WithConnectionOptions().WithAction(async (input, output, cancellationToken) =>
             {
                 using var client = input.Connect();
@@ -82,7 +82,7 @@ internal static class JobCommands
                 }
 
                 await client.ChangeAsync(HttpMethod.Put, $"{GetPath(job)}/skipped/{Format(at)}", body: null, cancellationToken);
-                output.Print(new { Job = job, Occurrence = at }, $"'{job}' does not run for {Format(at)}. Its other occurrences stay.");
+                output.Print(new { Job = job, Occurrence = at }, $"'{job}' will not run the occurrence {Format(at)}.");
                 return ExitCode.Success;
             });
     }

@@ -4,11 +4,14 @@ using System.Text.RegularExpressions;
 namespace RxRaft.Hosting;
 
 /// <summary>Finds what the dialects of cron read in different ways. A job that runs on the wrong days raises no error by itself.</summary>
-internal static partial class CronSyntax
+internal static class CronSyntax
 {
     public const int MaxLength = 500;
 
     private static readonly string[] Weekdays = ["SUN", "MON", "TUE", "WED", "THU", "FRI", "SAT", "SUN"];
+
+    /// <summary>A number after <c>/</c> or <c>#</c> is no weekday.</summary>
+    private static readonly Regex WeekdayNumber = new("(?<![/#0-9])[0-9]+");
 
     /// <summary>Returns what is wrong and what to write instead; null if the fields have one meaning, or are simply invalid.</summary>
     public static string? FindProblem(string[] fields)
@@ -18,13 +21,13 @@ internal static partial class CronSyntax
 
         var (day, month, weekday) = (fields[^3], fields[^2], fields[^1]);
         if (month is "?" || fields.AsSpan(..^3).Contains("?"))
-            return "'?' can stand only for the day or the weekday: of six fields, the first is the second, and the last is not the year";
+            return "'?' can stand only for the day or the weekday: six fields are second, minute, hour, day, month and weekday";
         if (day is not ("*" or "?") && weekday is not ("*" or "?"))
             return "Unix cron runs when the day or the weekday matches, and others only when both do: write '*' for one of them. "
-                + "For either, add two jobs. For the first Tuesday of each month, write 'TUE#1'";
+                + "To run on both, add two jobs. For the first Tuesday of each month, write 'TUE#1'";
 
         // Only Quartz needs the '?', and it counts from Sunday = 1. Spring allows it, and counts from Monday = 1.
-        if (fields.Length == 6 && day is "?" && WeekdayNumber().IsMatch(weekday))
+        if (fields.Length == 6 && day is "?" && WeekdayNumber.IsMatch(weekday))
             return $"Quartz counts weekdays from Sunday = 1, and others from Monday = 1: write '{Spell(fields, sunday: 1)}' if it comes "
                 + $"from Quartz, and otherwise '{Spell(fields, sunday: 0)}'";
         return weekday.Split(',').Select(FindWeekdayProblem).FirstOrDefault(problem => problem is not null);
@@ -45,11 +48,7 @@ internal static partial class CronSyntax
     /// <param name="sunday">The number with which the dialect begins its week.</param>
     private static string Spell(string[] fields, int sunday)
     {
-        var names = WeekdayNumber().Replace(fields[^1], number => Weekdays[(number.Value[^1] - '0' - sunday + 7) % 7]);
+        var names = WeekdayNumber.Replace(fields[^1], number => Weekdays[(number.Value[^1] - '0' - sunday + 7) % 7]);
         return string.Join(' ', [.. fields[..^1], names]);
     }
-
-    /// <summary>A number after <c>/</c> or <c>#</c> is no weekday.</summary>
-    [GeneratedRegex("(?<![/#0-9])[0-9]+")]
-    private static partial Regex WeekdayNumber();
 }

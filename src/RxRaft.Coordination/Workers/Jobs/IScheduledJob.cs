@@ -14,7 +14,7 @@ public interface IScheduledJob
     /// </param>
     /// <returns>
     /// If it completes before the token is cancelled, the occurrence is done. If it throws, it is retried as the <see cref="JobOptions"/>
-    /// say, in another process if there is one. A process can also die just after the work, so that must be idempotent.
+    /// say, in another process if there is one. A process can also die just after the work, so it must be idempotent.
     /// </returns>
     Task ExecuteAsync(JobRun run, CancellationToken cancellationToken);
 }
@@ -34,8 +34,8 @@ public sealed record JobRun(
 
     /// <summary>Says that all the work is done. The attempt then counts as completed when it ends, in whichever way. Thread-safe.</summary>
     /// <remarks>
-    /// Without this call, an attempt that returns after its token was cancelled is repeated: it may have stopped halfway. Call it after
-    /// your last write, if that does not take the token.
+    /// Without this call, an attempt that returns after its cancellation is repeated, because it may have stopped halfway. Call it after
+    /// your last write, if that write does not take the cancellation token.
     /// </remarks>
     public void MarkCompleted() => isMarkedCompleted = true;
 

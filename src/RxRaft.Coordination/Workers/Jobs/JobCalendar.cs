@@ -2,44 +2,44 @@ namespace RxRaft.Hosting;
 
 /// <summary>What the owner of a job needs in order to make its <see cref="JobCalendar"/>. The members are those of the job.</summary>
 /// <param name="SkipUntil">The occurrences up to this time, inclusive, will be skipped.</param>
-internal sealed record JobCue(
+internal sealed record JobPosition(
     long Version, JobDefinition Definition, DateTimeOffset Clock, DateTimeOffset Cursor, DateTimeOffset Next, DateTimeOffset SkipUntil,
     bool IsDue);
 
 /// <summary>The occurrences since the cursor of a job. The cluster cannot compute them, because it must not use time zones.</summary>
-/// <param name="Version">That of the cue. The calendar is void for any other.</param>
-/// <param name="Skipped">Those up to <see cref="JobCue.SkipUntil"/>; null if there are none.</param>
+/// <param name="Version">That of the position. The calendar is void for any other.</param>
+/// <param name="Skipped">Those up to <see cref="JobPosition.SkipUntil"/>; null if there are none.</param>
 /// <param name="Missed">The later ones, except for the latest; null if there are none.</param>
-/// <param name="Latest">The latest one that is not skipped, up to the clock of the cue; null if there is none.</param>
+/// <param name="Latest">The latest one that is not skipped, up to the clock of the position; null if there is none.</param>
 /// <param name="Next">The first one after that clock and after the cursor.</param>
 internal sealed record JobCalendar(long Version, Occurrences? Skipped, Occurrences? Missed, DateTimeOffset? Latest, DateTimeOffset Next)
 {
     /// <param name="getPast">Returns the next occurrence under the schedule that the cluster has. The past stays as it was.</param>
     /// <param name="getFuture">Does that under the schedule of this process.</param>
     public static JobCalendar Create(
-        JobCue cue, Func<DateTimeOffset, DateTimeOffset> getPast, Func<DateTimeOffset, DateTimeOffset> getFuture)
+        JobPosition position, Func<DateTimeOffset, DateTimeOffset> getPast, Func<DateTimeOffset, DateTimeOffset> getFuture)
     {
-        var skippedUntil = Dates.Max(cue.Cursor, Dates.Min(cue.SkipUntil, cue.Clock));
-        var latest = Occurrences.FindLatest(getPast, skippedUntil, cue.Clock);
+        var skippedUntil = Dates.Max(position.Cursor, Dates.Min(position.SkipUntil, position.Clock));
+        var latest = Occurrences.FindLatest(getPast, skippedUntil, position.Clock);
         var missed = latest is { } last ? Occurrences.Find(getPast, skippedUntil, last.AddTicks(-1)) : null;
-        var next = getFuture(Dates.Max(cue.Cursor, cue.Clock));
-        return new(cue.Version, Occurrences.Find(getPast, cue.Cursor, skippedUntil), missed, latest, next);
+        var next = getFuture(Dates.Max(position.Cursor, position.Clock));
+        return new(position.Version, Occurrences.Find(getPast, position.Cursor, skippedUntil), missed, latest, next);
     }
 
     /// <summary>Returns whether its times follow each other, between the cursor and the clock. A client may send anything.</summary>
-    public bool Fits(JobCue cue)
+    public bool Fits(JobPosition position)
     {
-        var last = cue.Cursor;
+        var last = position.Cursor;
         foreach (var span in new[] { Skipped, Missed, Latest is { } latest ? Occurrences.Single(latest) : null })
         {
             if (span is null) continue;
-            if (span.First <= last || span.Last < span.First || span.Last > cue.Clock || span.Count is < 1 or > Occurrences.MaxCount)
+            if (span.First <= last || span.Last < span.First || span.Last > position.Clock || span.Count is < 1 or > Occurrences.MaxCount)
                 return false;
 
             last = span.Last;
         }
 
-        return Version == cue.Version && Next > Dates.Max(cue.Cursor, cue.Clock);
+        return Version == position.Version && Next > Dates.Max(position.Cursor, position.Clock);
     }
 }
 

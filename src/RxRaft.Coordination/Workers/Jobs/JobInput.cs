@@ -12,7 +12,7 @@ internal abstract record JobInput
     /// <summary>The owner has no attempt running, and asks for one.</summary>
     /// <param name="Holder">Identifies its process.</param>
     /// <param name="Token">The fencing token for an attempt.</param>
-    /// <param name="Calendar">Null if it only asks for the cue.</param>
+    /// <param name="Calendar">Null if it only asks for the position.</param>
     public sealed record Ready(Guid Holder, string Process, long Token, JobDefinition Definition, JobCalendar? Calendar) : JobInput;
 
     /// <summary>A process reports the end of its attempt. It may have lost the job by now.</summary>
@@ -48,7 +48,7 @@ internal abstract record JobEffect
 {
     private JobEffect() { }
 
-    /// <summary>The record is new. The owner logs it.</summary>
+    /// <summary>The history has a new record. If a command of a process has caused it, that process gets it in the answer.</summary>
     public sealed record Recorded(JobRecord Record) : JobEffect;
 
     /// <summary>Gives the job to the next process, if there is one.</summary>

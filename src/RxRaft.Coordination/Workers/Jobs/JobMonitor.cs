@@ -12,13 +12,14 @@ internal static class JobMonitor
     /// <summary>Returns the message of the alarm; null if no job is overdue.</summary>
     public static string? DescribeOverdue(WorkerTable table) => Describe(table, job => job.IsOverdue, job =>
         $"was due at {Dates.Format(job.FirstOpen ?? job.Cursor)}, "
-        + (job.IsDue || job.Current?.Attempt is not { } attempt
-            ? "and has not started: start a process that has it, or run rxraft jobs remove"
+        + (job.Current?.Attempt is not { } attempt
+            ? "and has not started: start a process that has it, restart one whose earlier run hangs, or run rxraft jobs remove"
+            : job.IsDue ? "and waits for a process to repeat it: start one that has the job, if none is running"
             : $"and has not completed: see the log of {attempt.Process}"));
 
     /// <summary>Returns the message of the alarm; null if no job is failing.</summary>
     public static string? DescribeFailing(WorkerTable table) => Describe(table, job => job.IsFailing, job =>
-        $"has failed since {Dates.Format(job.Failures!.Since)}, last with {job.Failures.Error}"
+        $"has been failing since {Dates.Format(job.Failures!.Since)}, last with {job.Failures.Error}"
         + (job.Failures.HasGivenUp ? ", and has given up an occurrence" : "") + ": see rxraft jobs history");
 
     /// <summary>Counts the occurrences of each job by their outcomes. Only at the leader, so that a sum over the nodes is right.</summary>

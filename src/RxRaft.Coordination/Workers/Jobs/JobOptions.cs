@@ -3,10 +3,10 @@ namespace RxRaft.Hosting;
 /// <summary>How a job is retried, how late it may start, and how long it may take. <c>AddJob</c> checks the ranges.</summary>
 public sealed class JobOptions : WorkOptions
 {
-    /// <summary>After so many failed attempts, an occurrence is given up. At least 1. Default: 10.</summary>
+    /// <summary>The number of failed attempts after which an occurrence is given up. At least 1. Default: 10.</summary>
     /// <remarks>
-    /// An attempt fails if it throws, if it misses its progress timeout, or if its process dies. An attempt that RxRaft cancels, as for a
-    /// shutdown or an outage of the cluster, does not count. With the default backoffs, the last attempt starts after 72 minutes.
+    /// An attempt fails if it throws, if its progress timeout or its health check cancels it, or if its process dies. An attempt that is
+    /// cancelled for a shutdown or an outage of the cluster does not count. The default backoffs add up to 72 minutes.
     /// </remarks>
     public int MaxAttempts { get; set; } = 10;
 
@@ -18,7 +18,7 @@ public sealed class JobOptions : WorkOptions
     public TimeSpan MaxBackoff { get; set; } = TimeSpan.FromMinutes(30);
 
     /// <summary>No attempt starts later than this after its occurrence. 10 s to 366 days. Default: no limit.</summary>
-    /// <remarks>The occurrence is then skipped, or given up if it has begun. Kubernetes' CronJob has the same.</remarks>
+    /// <remarks>The occurrence is then skipped, or given up if it has begun. See <c>startingDeadlineSeconds</c> in Kubernetes.</remarks>
     public TimeSpan? StartingDeadline { get; set; }
 
     /// <summary>

@@ -72,7 +72,7 @@ public enum JobReason
     /// <summary>It was completed.</summary>
     None,
 
-    /// <summary>It has failed <see cref="JobOptions.MaxAttempts"/> times.</summary>
+    /// <summary>It has failed <see cref="JobOptions.MaxAttempts"/> times. A manual run of a paused job has only one attempt.</summary>
     NoAttemptsLeft,
 
     /// <summary>It had failed, and a later occurrence was due before its next attempt.</summary>
@@ -81,7 +81,8 @@ public enum JobReason
     /// <summary>Its <see cref="JobOptions.StartingDeadline"/> had passed.</summary>
     TooLate,
 
-    /// <summary>A later occurrence was due before it could start. After a restore, it may have run in the history that was lost.</summary>
+    /// <summary>A later occurrence was due, or a later manual run had completed, before it could start.</summary>
+    /// <remarks>After a restore, it may have run in the history that was lost.</remarks>
     Missed,
 
     /// <summary>The job was paused.</summary>
@@ -119,7 +120,8 @@ public enum JobPhase
 /// <param name="History">The latest 30 records, oldest first.</param>
 public sealed record JobStatus(string Name, string Cron, string TimeZone, JobPhase Phase, IReadOnlyList<JobRecord> History)
 {
-    /// <summary>The first occurrence that has not ended: it may be running, due or ahead. Null in the moment of its declaration.</summary>
+    /// <summary>The first occurrence that has not ended: it may be running, due or ahead.</summary>
+    /// <remarks>Null in the moment of the declaration, and while the job is paused unless an occurrence has begun.</remarks>
     public DateTimeOffset? Occurrence { get; init; }
 
     /// <summary>Whether an operator has said that this occurrence is to be skipped when its time comes.</summary>

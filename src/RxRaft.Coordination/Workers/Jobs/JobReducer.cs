@@ -25,11 +25,11 @@ internal static class JobReducer
         {
             JobInput.Tick => current,
             JobInput.Ready ready => !wasCorrected && job.Accepts(ready, now)
-                ? current.Pass(ready.Calendar!, ready.Definition, until: job.Clock).Then(passed => passed.Dispatch(ready))
+                ? current.AdvanceCursor(ready.Calendar!, ready.Definition, until: job.Clock).Then(passed => passed.Dispatch(ready))
                 : current,
             JobInput.Ended(var holder, var report) => current.End(holder, report),
             JobInput.OwnerLost(var hasDied) => current.LoseOwner(hasDied),
-            JobInput.Requested(var action, var author) => current.Obey(action, author),
+            JobInput.Requested(var action, var author) => current.ApplyAction(action, author),
 
             // A clone that ran its jobs would send the real invoices again.
             JobInput.Restored(var isClone) => current.LoseOwner(hasDied: false).Then(one => isClone ? one.Pause(CloneAuthor) : one),
@@ -52,11 +52,11 @@ internal static class JobReducer
     };
 
     private static bool Accepts(this JobState job, JobInput.Ready ready, DateTimeOffset now) =>
-        !job.IsRunning && ready.Calendar is { } calendar && calendar.Fits(job.GetCue())
+        !job.IsRunning && ready.Calendar is { } calendar && calendar.Fits(job.GetPosition())
         && (now - job.Clock <= MaxCalendarAge || (now < calendar.Next && job.Definition.HasScheduleOf(ready.Definition)));
 
     /// <summary>Moves the cursor, and queues the latest occurrence that it passes. The owner's definition counts from there.</summary>
-    private static Next Pass(this JobState job, JobCalendar calendar, JobDefinition definition, DateTimeOffset until)
+    private static Next AdvanceCursor(this JobState job, JobCalendar calendar, JobDefinition definition, DateTimeOffset until)
     {
         var rule = job.GetSkipRule();
         var passed = job with
@@ -65,7 +65,7 @@ internal static class JobReducer
             Cursor = Dates.Max(job.Cursor, until),
             Next = calendar.Next,
             Queued = calendar.Latest ?? job.Queued,
-            Skipping = job.Skipping?.Until > until && job.Definition.HasScheduleOf(definition) ? job.Skipping : null,
+            Skipping = job.Skipping is { } ahead && ahead.Until > until && ahead.Until <= calendar.Next ? ahead : null,
         };
         var displaced = calendar.Latest is not null && job.Queued is { } queued ? Occurrences.Single(queued) : null;
         return passed.Skip(displaced, JobReason.Missed)
@@ -85,11 +85,13 @@ internal static class JobReducer
         { Current: null, Queued: { } queued } when queued <= job.LastCompleted =>
             (job with { Queued = null }).Skip(Occurrences.Single(queued), JobReason.Missed),
         { Current: null, Queued: { } queued } => (job with { Current = new(queued), Queued = null }).Dispatch(ready),
+        { Current: { } run } when run.Failures >= job.Definition.MaxAttempts =>
+            job.GiveUp(JobReason.NoAttemptsLeft).Then(one => one.Dispatch(ready)),
         { Current.RetryAt: not null, Queued: not null } =>
-            job.Close(JobOutcome.GivenUp, JobReason.Superseded).Then(one => one.Dispatch(ready)),
+            job.EndOccurrence(JobOutcome.GivenUp, JobReason.Superseded).Then(one => one.Dispatch(ready)),
         { Current: { } run } when run.RetryAt > job.Clock => job,
         { Current: { } run } when job.Clock - run.Occurrence > job.Definition.StartingDeadline =>
-            (run.Attempt is null ? job.Close(JobOutcome.Skipped, JobReason.TooLate) : job.GiveUp(JobReason.TooLate))
+            (run.Attempt is null ? job.EndOccurrence(JobOutcome.Skipped, JobReason.TooLate) : job.GiveUp(JobReason.TooLate))
                 .Then(one => one.Dispatch(ready)),
         _ => job.Start(ready),
     };
@@ -97,14 +99,14 @@ internal static class JobReducer
     private static JobState Start(this JobState job, JobInput.Ready ready)
     {
         var run = job.Current!;
-        var maxDuration = job.Definition.MaxDuration
-            ?? Durations.Min(Durations.Max(job.Next - run.Occurrence, MinDefaultDuration), MaxDefaultDuration);
+        var period = run.Author is null ? job.Next - run.Occurrence : MaxDefaultDuration;
+        var maxDuration = job.Definition.MaxDuration ?? Durations.Min(Durations.Max(period, MinDefaultDuration), MaxDefaultDuration);
         var number = (run.Attempt?.Number ?? 0) + 1;
         var started = run with
         {
             Attempt = new(number, ready.Token, ready.Holder, ready.Process, job.Clock, AttemptPhase.Running),
             StartedAt = run.StartedAt ?? job.Clock,
-            OverdueAt = run.Attempt is null ? job.Clock + maxDuration : run.OverdueAt,
+            OverdueAt = run.OverdueAt == Dates.Never ? job.Clock + maxDuration : run.OverdueAt,
             RetryAt = null,
         };
         return job with { Current = started };
@@ -132,10 +134,10 @@ internal static class JobReducer
     private static Next Complete(this JobState job, DateTimeOffset occurrence)
     {
         var last = occurrence - job.Clock > MaxClockError ? job.LastCompleted : occurrence;
-        return (job with { Failures = null, LastCompleted = last }).Close(JobOutcome.Completed, JobReason.None);
+        return (job with { Failures = null, LastCompleted = last }).EndOccurrence(JobOutcome.Completed, JobReason.None);
     }
 
-    private static JobState TakeBackDeath(this JobState job, OpenRun run) => job with
+    private static JobState TakeBackDeath(this JobState job, OpenOccurrence run) => job with
     {
         Current = run with { Failures = run.Failures - 1, Error = run.Failures > 1 ? run.Error : null },
         Failures = job.Failures is { Deaths: > 0 } failures ? failures with { Deaths = failures.Deaths - 1, HeldUntil = default } : null,
@@ -154,7 +156,8 @@ internal static class JobReducer
     private static Next Fail(this JobState job, string error, bool hasDied)
     {
         var (run, now, before) = (job.Current!, job.Clock, job.Failures ?? new(job.Clock, job.Clock, error, Exceptions: 0, Deaths: 0));
-        var (count, deaths) = (run.Failures + 1, hasDied ? before.Deaths + 1 : 0);
+        var (count, deaths) = (run.Failures + 1, hasDied ? CrashLoop.Count(before.Deaths, run.Attempt!.Duration) : 0);
+        var hold = CrashLoop.GetBackoff(deaths, run.Attempt!.Duration);
         var retryAt = hasDied ? default(DateTimeOffset?) : now + job.Definition.GetBackoff(count);
         var failures = before with
         {
@@ -162,23 +165,26 @@ internal static class JobReducer
             Error = error,
             Exceptions = before.Exceptions + (hasDied ? 0 : 1),
             Deaths = deaths,
-            HeldUntil = deaths < CrashLoop.MinDeaths ? default : now + CrashLoop.GetBackoff(deaths),
+            HeldUntil = hold > TimeSpan.Zero ? now + hold : default,
         };
         var failed = job with
         {
             Current = run with { Failures = count, Error = error, RetryAt = retryAt, IsRequested = false },
             Failures = failures,
         };
-        return count < job.Definition.MaxAttempts ? failed : failed.GiveUp(JobReason.NoAttemptsLeft);
+
+        // After a death, the next owner gives it up, because a report may still come. A manual run must not wait for a pause to end.
+        var isLast = (!hasDied && count >= job.Definition.MaxAttempts) || (run.Author is not null && job.PausedBy is not null);
+        return isLast ? failed.GiveUp(JobReason.NoAttemptsLeft) : failed;
     }
 
     private static Next GiveUp(this JobState job, JobReason reason)
     {
         var failures = job.Failures ?? new(job.Clock, job.Clock, "an interruption", Exceptions: 0, Deaths: 0);
-        return (job with { Failures = failures with { HasGivenUp = true } }).Close(JobOutcome.GivenUp, reason);
+        return (job with { Failures = failures with { HasGivenUp = true } }).EndOccurrence(JobOutcome.GivenUp, reason);
     }
 
-    private static Next Obey(this JobState job, JobAction action, string author) => action switch
+    private static Next ApplyAction(this JobState job, JobAction action, string author) => action switch
     {
         JobAction.Run when job.IsRunning => new(job, new JobEffect.Refuse($"is running already, in {job.Current!.Attempt!.Process}")),
         JobAction.Run => job with
@@ -191,6 +197,7 @@ internal static class JobReducer
         JobAction.Resume => job with
         {
             PausedBy = null,
+            Current = job.Current is { } held && !job.IsRunning ? held with { OverdueAt = Dates.Never } : job.Current,
             Skipping = job.Skipping?.Until > job.Clock ? job.Skipping : new(job.Clock, JobReason.Paused, job.PausedBy!),
         },
         JobAction.Skip(var occurrence) => job.SkipOne(occurrence.ToUnixTimeSeconds(), author),
@@ -210,7 +217,7 @@ internal static class JobReducer
     {
         if (job.Current?.Occurrence.ToUnixTimeSeconds() == second)
         {
-            var skipped = (job with { Failures = null }).Close(JobOutcome.Skipped, JobReason.Operator, author);
+            var skipped = (job with { Failures = null }).EndOccurrence(JobOutcome.Skipped, JobReason.Operator, author);
             return job.IsRunning ? skipped.With(new JobEffect.Cancel()) : skipped;
         }
 
@@ -227,11 +234,18 @@ internal static class JobReducer
             JobOutcome.GivenUp when job.Current is null => job with { Failures = null },
             JobOutcome.GivenUp or JobOutcome.Skipped => job,
             JobOutcome.Completed => new(job, new JobEffect.Refuse("has completed that occurrence already")),
-            _ => new Next(job, new JobEffect.Refuse("can skip only its current or its next occurrence: rxraft jobs shows it")),
+            _ => new Next(job, new JobEffect.Refuse($"can skip only {job.DescribeOpen()}")),
         };
     }
 
-    private static Next Close(this JobState job, JobOutcome outcome, JobReason reason, string? author = null)
+    private static string DescribeOpen(this JobState job)
+    {
+        DateTimeOffset?[] open = [job.Current?.Occurrence, job.Queued, job.Next > job.Cursor ? job.Next : null];
+        var times = open.OfType<DateTimeOffset>().Select(Dates.Format).DefaultIfEmpty("none at the moment");
+        return $"the first occurrences that have not ended: {string.Join(", ", times)}";
+    }
+
+    private static Next EndOccurrence(this JobState job, JobOutcome outcome, JobReason reason, string? author = null)
     {
         var record = job.Current!.ToRecord(outcome, reason, job.Clock);
         return (job with { Current = null }).Record(record with { Author = author ?? record.Author });

@@ -56,40 +56,42 @@ internal sealed class JobRunner(
     {
         var owner = new JobOwner(new(group, partition.Owner.Id), services.Leases.Holder, partition.FencingToken);
         await report.WaitAsync(stop).ConfigureAwait(false);
-        for (JobCue? cue = null; !Volatile.Read(ref isClosed);)
+        for (JobPosition? position = null; !Volatile.Read(ref isClosed);)
         {
-            var advance = new WorkerCommand.AdvanceJob(owner, definition, process.WallClock - hostStart, CreateCalendar(cue));
+            var advance = new WorkerCommand.AdvanceJob(owner, definition, process.WallClock - hostStart, CreateCalendar(position));
             var answer = await Propose(advance).ToTask(stop).ConfigureAwait(false);
             await Task.Yield();     // the job must not run on the thread that renews the lease
             if (answer is not null) context.ReportProgress();
-            if (answer?.CreateRun() is { } run) answer = await AttemptAsync(run, context, stop).ConfigureAwait(false);
+            if (answer?.CreateRun() is { } run) answer = await AttemptAsync(run, answer.Run!.Error, context, stop).ConfigureAwait(false);
 
-            cue = await WaitUntilNeeded(answer?.Cue).ToTask(stop).ConfigureAwait(false);
+            position = await WaitUntilNeeded(answer?.Position).ToTask(stop).ConfigureAwait(false);
             await Task.Yield();
         }
     }
 
-    private JobCalendar? CreateCalendar(JobCue? cue)
+    private JobCalendar? CreateCalendar(JobPosition? position)
     {
-        if (cue is null) return null;
+        if (position is null) return null;
 
         // Of a schedule that this process cannot read, only the next occurrence is known.
-        var past = cue.Definition.HasScheduleOf(definition) ? schedule : JobSchedule.TryParse(cue.Definition);
-        return JobCalendar.Create(cue, after => past?.GetNext(after) ?? (after < cue.Next ? cue.Next : Dates.Never), schedule.GetNext);
+        var past = position.Definition.HasScheduleOf(definition) ? schedule : JobSchedule.TryParse(position.Definition);
+        return JobCalendar.Create(position, past is null ? GetKnownNext : past.GetNext, schedule.GetNext);
+
+        DateTimeOffset GetKnownNext(DateTimeOffset after) => after < position.Next ? position.Next : Dates.Never;
     }
 
-    /// <summary>Emits once: the cue for the next calendar, or null if the owner has to ask for one.</summary>
+    /// <summary>Emits once: the position for the next calendar, or null if the owner has to ask for one.</summary>
     /// <param name="known">Null if the cluster no longer takes this process for the owner. The cancellation is then on its way.</param>
-    private IObservable<JobCue?> WaitUntilNeeded(JobCue? known) =>
-        known is null ? Observable.Timer(PartClient.RetryBackoff, services.Scheduler).Select(JobCue? (_) => null)
+    private IObservable<JobPosition?> WaitUntilNeeded(JobPosition? known) =>
+        known is null ? Observable.Timer(PartClient.RetryBackoff, services.Scheduler).Select(JobPosition? (_) => null)
         : known.IsDue || known.Definition != definition ? Observable.Return(known)
-        : services.Observe(WorkersPart.JobCalls, group)
-            .Select(call => call.Cue)
-            .Where(cue => cue?.Version > known.Version)
+        : services.Observe(WorkersPart.DueNotices, group)
+            .Select(notice => notice.Position)
+            .Where(position => position?.Version > known.Version)
             .TakeUntil(Observable.Timer(MaxWait, services.Scheduler))
             .FirstOrDefaultAsync();
 
-    private async Task<JobAnswer?> AttemptAsync(JobRun run, WorkContext context, CancellationToken stop)
+    private async Task<JobAnswer?> AttemptAsync(JobRun run, string? lastFailure, WorkContext context, CancellationToken stop)
     {
         var returned = new TaskCompletionSource();
         lock (gate)
@@ -100,6 +102,7 @@ internal sealed class JobRunner(
             attempt = returned.Task;
         }
 
+        services.Logger.JobStarted(name, run.Attempt, run.Occurrence, run.FencingToken, lastFailure ?? "none");
         var outcome = await ExecuteAsync(run, context, stop).ConfigureAwait(false);
         report = Propose(new WorkerCommand.EndAttempt(group, services.Leases.Holder, outcome))
             .Catch(Observable.Return<JobAnswer?>(null))     // the node or the client has ended
@@ -115,7 +118,6 @@ internal sealed class JobRunner(
 
     private async Task<AttemptReport> ExecuteAsync(JobRun run, WorkContext context, CancellationToken stop)
     {
-        services.Logger.JobStarted(name, run.Attempt, run.Occurrence, run.FencingToken);
         var (activity, clock) = (JobTelemetry.Begin(name, run), services.Scheduler.StartStopwatch());
         (string? Abort, Exception? Failure) end = default;
         try

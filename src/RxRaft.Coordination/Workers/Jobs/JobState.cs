@@ -24,7 +24,7 @@ internal sealed record JobState(JobDefinition Definition, DateTimeOffset Clock, 
     /// <summary>The latest occurrence that is due, and waits for the current one.</summary>
     public DateTimeOffset? Queued { get; init; }
 
-    public OpenRun? Current { get; init; }
+    public OpenOccurrence? Current { get; init; }
 
     /// <summary>Null unless the job is paused.</summary>
     public string? PausedBy { get; init; }
@@ -97,11 +97,11 @@ internal sealed record JobState(JobDefinition Definition, DateTimeOffset Clock, 
     /// <summary>Returns the rule for the occurrences after the cursor; null if they are to run.</summary>
     public SkipRule? GetSkipRule() => PausedBy is null ? Skipping : new(Dates.Never, JobReason.Paused, PausedBy);
 
-    public JobCue GetCue() => new(Version, Definition, Clock, Cursor, Next, GetSkipRule()?.Until ?? default, IsDue);
+    public JobPosition GetPosition() => new(Version, Definition, Clock, Cursor, Next, GetSkipRule()?.Until ?? default, IsDue);
 
     public JobStatus GetStatus(string name) => new(name, Definition.Cron, Definition.TimeZone, Phase, History)
     {
-        Occurrence = FirstOpen,
+        Occurrence = PausedBy is null ? FirstOpen : Current?.Occurrence,
         WillSkip = Skipping is { Reason: JobReason.Operator } rule && rule.Until == FirstOpen,
         Attempts = Current?.Attempt?.Number ?? 0,
         StartedAt = Current?.StartedAt,
@@ -129,7 +129,7 @@ internal readonly record struct JobReview(DateTimeOffset Time, string Group) : I
 /// <summary>The answer to a command of a process for its job.</summary>
 /// <param name="Run">The run whose attempt the process is to make; null for none.</param>
 /// <param name="Recorded">What this command has added to the history.</param>
-internal sealed record JobAnswer(JobCue Cue, OpenRun? Run, DateTimeOffset? LastCompleted, Arr<JobRecord> Recorded)
+internal sealed record JobAnswer(JobPosition Position, OpenOccurrence? Run, DateTimeOffset? LastCompleted, Arr<JobRecord> Recorded)
 {
     public JobRun? CreateRun() => Run is { Attempt: { } attempt }
         ? new(Run.Occurrence, attempt.Token, attempt.Number, LastCompleted, IsManual: Run.Author is not null)
@@ -137,5 +137,5 @@ internal sealed record JobAnswer(JobCue Cue, OpenRun? Run, DateTimeOffset? LastC
 }
 
 /// <summary>What the owner of a job observes while it waits.</summary>
-/// <param name="Cue">Null unless the job is due.</param>
-internal sealed record JobCall(JobCue? Cue);
+/// <param name="Position">Null unless the job is due.</param>
+internal sealed record DueNotice(JobPosition? Position);

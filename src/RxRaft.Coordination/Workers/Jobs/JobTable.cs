@@ -35,17 +35,22 @@ internal static class JobTable
             return WorkerResult.Done;
 
         var clean = report with { Duration = Clamp(report.Duration), Error = ForeignNames.Clean(report.Error) };
+
+        // The job itself may be what makes the check fail, as by overloading its database.
+        var isUnhealthy = table.FindGroup(group)?.GetRecord(0).Assignment?.Revocation == Revocation.Unhealthy && table.HasRunningJob(group);
+        if (isUnhealthy && report.Outcome == AttemptOutcome.Interrupted)
+            clean = clean with { Outcome = AttemptOutcome.Failed, Error = "its health check" };
         var effects = table.Step(group, new JobInput.Ended(end.Holder, clean));
         return Answer(table, group, effects, isOwner: false);
     }
 
-    public static WorkerResult Steer(WorkerEditor table, WorkerCommand.SteerJob steer)
+    public static WorkerResult Control(WorkerEditor table, WorkerCommand.ControlJob control)
     {
-        if (!table.State.Jobs.ContainsKey(steer.Group)) return new(DescribeMissing(JobState.GetName(steer.Group)));
+        if (!table.State.Jobs.ContainsKey(control.Group)) return new(DescribeMissing(JobState.GetName(control.Group)));
 
-        var effects = table.Step(steer.Group, new JobInput.Requested(steer.Action, ForeignNames.Clean(steer.Author)));
+        var effects = table.Step(control.Group, new JobInput.Requested(control.Action, ForeignNames.Clean(control.Author)));
         return effects.OfType<JobEffect.Refuse>().FirstOrDefault() is { } refusal
-            ? new($"The job '{JobState.GetName(steer.Group)}' {refusal.Problem}")
+            ? new($"The job '{JobState.GetName(control.Group)}' {refusal.Problem}")
             : WorkerResult.Done;
     }
 
@@ -98,7 +103,7 @@ internal static class JobTable
         var job = table.State.Jobs[group];
         var run = isOwner && job.IsRunning ? job.Current : null;
         var recorded = effects.OfType<JobEffect.Recorded>().Select(one => one.Record);
-        return WorkerResult.Done with { Job = new(job.GetCue(), run, job.LastCompleted, new(recorded)) };
+        return WorkerResult.Done with { Job = new(job.GetPosition(), run, job.LastCompleted, new(recorded)) };
     }
 
     private static TimeSpan Clamp(TimeSpan duration) => Durations.Min(Durations.Max(duration, TimeSpan.Zero), JobDefinition.MaxTime);

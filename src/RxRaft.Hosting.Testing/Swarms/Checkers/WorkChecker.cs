@@ -46,10 +46,12 @@ internal sealed class WorkChecker
             Fail("each job completes", work.NeverCompleted, "did not complete in an hour. If nothing hangs, let the fakes be quicker");
 
         // The jump for one job may have made another one overdue. If that alarm stays, the monitoring checker fails the run.
-        WaitUntil(() => run.Now >= quietAt && !run.Site.Members.Exists(HasJobAlarm), MaxJobTime);
+        WaitUntil(() => run.Now >= quietAt && !run.Site.Members.Exists(HasSlowAlarm), MaxJobTime);
     }
 
-    private static bool HasJobAlarm(SwarmProcess node) => node.Has(WorkerAlarms.JobOverdue) || node.Has(WorkerAlarms.JobFailing);
+    /// <summary>These may last for minutes after the last fault: until a job runs again, or a backoff after deaths ends.</summary>
+    private static bool HasSlowAlarm(SwarmProcess node) => node.Has(WorkerAlarms.JobOverdue) || node.Has(WorkerAlarms.JobFailing)
+        || node.Alarms.Any(alarm => alarm.Message.Contains(CrashLoop.Error, StringComparison.Ordinal));
 
     private bool WaitUntil(Func<bool> holds, TimeSpan limit) => run.WaitUntil(() => holds() || run.Trace.Failures is not [], limit);
 

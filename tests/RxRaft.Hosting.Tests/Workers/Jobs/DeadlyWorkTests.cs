@@ -30,7 +30,7 @@ public sealed class DeadlyWorkTests
             alarms.UnionWith(raised.Where(one => one.Message.Contains(CrashLoop.Error)).Select(one => one.Kind.Name));
         }
 
-        Assert.InRange(deaths.Count, 5, 9);
+        Assert.InRange(deaths.Count, 5, 12);
         Assert.InRange(secondsWithoutQuorum, 0, 10);
         Assert.Equal([alarm], alarms);
     }
@@ -47,6 +47,23 @@ public sealed class DeadlyWorkTests
         }
 
         Assert.Single(fleet.Running);
+    }
+
+    [Fact]
+    public void Owners_that_die_minutes_apart_cause_neither_a_delay_nor_an_alarm()
+    {
+        using var fleet = new WorkerFleet { ReportsProgress = false };
+        var owner = fleet.Add("first", partitions: 1);
+        for (var death = 0; death < 4; death++)
+        {
+            var next = fleet.Add($"next{death}", partitions: 1);
+            fleet.Advance(60);
+            fleet.Kill(owner);
+            fleet.Advance(13);
+            owner = next;
+
+            Assert.Equal((1, ""), (fleet.Running.Count, fleet.Alarm));
+        }
     }
 
     [Fact]

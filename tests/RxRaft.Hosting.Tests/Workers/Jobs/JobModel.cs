@@ -8,7 +8,7 @@ namespace RxRaft.Hosting;
 internal sealed class JobModel(JobModel.Release release)
 {
     private readonly List<long> waiting = [];
-    private long seenUntil, heldUntil, lastCompleted = -1;
+    private long seenUntil, heldUntil, startedAt, lastCompleted = -1;
     private long? toSkip;
     private int deaths;
     private bool isPaused;
@@ -34,7 +34,7 @@ internal sealed class JobModel(JobModel.Release release)
     /// <returns>Null if it gets none.</returns>
     public (long Time, int Attempt, long LastCompleted)? Start(Release owner, long now)
     {
-        if (owner.Period != release.Period) toSkip = null;
+        if (owner.GetNext(now) < toSkip) toSkip = null;
         release = owner;
         while (waiting.Count > 1) Fates.Add((TakeOldest(), false), "missed");
 
@@ -44,13 +44,14 @@ internal sealed class JobModel(JobModel.Release release)
 
             open ??= new(TakeOldest(), isManual: false);
             if (open is { Attempts: 0, IsManual: false } && open.Time <= lastCompleted) End("missed");
+            else if (open.Failures >= release.MaxAttempts) End("no attempts left");
             else if (open.RetryAt is not null && waiting is not []) End("superseded");
             else if (now < open.RetryAt) return null;
             else if (now - open.Time > release.Deadline) End(open.Attempts == 0 ? "skipped, too late" : "given up, too late");
             else break;
         }
 
-        (open.IsRunning, open.RetryAt) = (true, null);
+        (open.IsRunning, open.RetryAt, startedAt) = (true, null, now);
         return (open.Time, ++open.Attempts, lastCompleted);
     }
 
@@ -66,13 +67,14 @@ internal sealed class JobModel(JobModel.Release release)
     {
         (deaths, heldUntil) = (0, 0);
         open!.RetryAt = now + Math.Min(release.Backoff << open.Failures, 4 * release.Backoff);
-        CountFailure();
+        CountFailure(isLast: open.Failures + 1 >= release.MaxAttempts);
     }
 
     public void Die(long now)
     {
-        heldUntil = ++deaths < 3 ? 0 : now + Math.Min(10L << (deaths - 3), 360);
-        CountFailure();
+        deaths = now - startedAt < 360 ? deaths + 1 : 1;
+        heldUntil = deaths < 3 ? 0 : startedAt + Math.Min(20L << (deaths - 3), 360);
+        CountFailure(isLast: false);
     }
 
     public void Pause()
@@ -116,10 +118,11 @@ internal sealed class JobModel(JobModel.Release release)
         return oldest;
     }
 
-    private void CountFailure()
+    private void CountFailure(bool isLast)
     {
         (open!.IsRunning, open.IsForced) = (false, false);
-        if (++open.Failures >= release.MaxAttempts) End("no attempts left");
+        open.Failures++;
+        if (isLast || (open.IsManual && isPaused)) End("no attempts left");
     }
 
     private void End(string fate)

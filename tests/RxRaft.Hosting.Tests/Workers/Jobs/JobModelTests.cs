@@ -18,10 +18,11 @@ public sealed class JobModelTests
             fates.Order(StringComparer.Ordinal));
     }
 
+    /// <summary><c>RXRAFT_SEEDS=1000</c> runs a million histories.</summary>
     [Fact, Trait(Category.Name, Category.Slow)]
-    public void Reducer_agrees_with_the_model_in_a_million_histories()
+    public void Reducer_agrees_with_the_model_in_a_thousand_histories_for_each_seed()
     {
-        for (ulong seed = 1; seed <= 1_000_000; seed++) new History(seed).Check();
+        for (var seed = 1; seed <= 1_000 * CampaignSeeds.Count; seed++) new History((ulong)seed).Check();
     }
 
     /// <summary>One random year of a job, with failures, deaths, deployments and operators.</summary>
@@ -91,11 +92,12 @@ public sealed class JobModelTests
                 TimeSpan.FromSeconds(4 * release.Backoff), release.Deadline is { } seconds ? TimeSpan.FromSeconds(seconds) : null, null);
         }
 
-        /// <summary>Half of the waits end at the job's own timer, or just beside it, because that is where the edges are.</summary>
+        /// <summary>Many waits end at the job's own timer, or just beside it, because that is where the edges are.</summary>
         private void Wait()
         {
             var timer = job.NextReview == Dates.Never ? now : job.NextReview.ToUnixTimeSeconds() + Choose(0, 0, 0, -1, 1);
-            now = Math.Max(now + 1, random.NextBool(0.5) ? timer : now + random.NextInt((int)Choose(20, 2 * Hour, 5 * Day, 60 * Day)));
+            var limit = model.IsRunning && random.NextBool(0.5) ? 20 : Choose(20, 2 * Hour, 5 * Day, 60 * Day);
+            now = Math.Max(now + 1, limit > 20 && random.NextBool(0.5) ? timer : now + random.NextInt((int)limit));
             model.Elapse(now);
             if (job.NextReview <= ToDate(now)) Step(new JobInput.Tick());
         }
@@ -105,7 +107,7 @@ public sealed class JobModelTests
             var (definition, wasDue) = (Define(owner), job.IsDue);
             var isNewRelease = definition != job.Definition;
             Step(new JobInput.Ready(Guid.Empty, "a", ++token, definition, Calendar: null));
-            var calendar = JobCalendar.Create(job.GetCue(), GetSchedule(releases[job.Definition.Cron]), GetSchedule(owner));
+            var calendar = JobCalendar.Create(job.GetPosition(), GetSchedule(releases[job.Definition.Cron]), GetSchedule(owner));
             Step(new JobInput.Ready(Guid.Empty, "a", ++token, definition, calendar));
 
             (long, int, long)? started = job is { IsRunning: true, Current: { } run }

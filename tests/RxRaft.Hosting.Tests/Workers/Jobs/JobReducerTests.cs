@@ -54,6 +54,30 @@ public sealed class JobReducerTests
     }
 
     [Fact]
+    public void Last_attempt_counts_if_its_process_was_only_cut_off()
+    {
+        for (var death = 0; death < 2; death++)
+        {
+            Ask(hours: 3);
+            Step(new JobInput.OwnerLost(HasDied: true), hours: 3);
+        }
+
+        End(AttemptOutcome.Completed, hours: 3);
+
+        Assert.Equal(JobOutcome.Completed, job.History.Single().Outcome);
+    }
+
+    [Fact]
+    public void Manual_run_just_before_an_occurrence_is_not_overdue_at_once()
+    {
+        Step(new JobInput.Requested(new JobAction.Run(), "ada"), hours: 2.99);
+        Ask(hours: 2.99);
+        Step(new JobInput.Tick(), hours: 3.5);
+
+        Assert.False(job.IsOverdue);
+    }
+
+    [Fact]
     public void Report_counts_only_until_another_attempt_has_begun()
     {
         Ask(hours: 3);
@@ -89,7 +113,7 @@ public sealed class JobReducerTests
     public void Calendar_from_before_an_outage_is_void()
     {
         Step(new JobInput.Tick(), hours: 3);
-        var calendar = JobCalendar.Create(job.GetCue(), Nightly.GetNext, Nightly.GetNext);
+        var calendar = JobCalendar.Create(job.GetPosition(), Nightly.GetNext, Nightly.GetNext);
 
         Step(new JobInput.Ready(Guid.Empty, "a", ++token, Definition, calendar), hours: 28);
 
@@ -97,17 +121,17 @@ public sealed class JobReducerTests
     }
 
     [Fact]
-    public void Calendar_with_times_outside_of_its_cue_is_void()
+    public void Calendar_with_times_outside_of_its_position_is_void()
     {
         Step(new JobInput.Tick(), hours: 3);
-        var right = JobCalendar.Create(job.GetCue(), Nightly.GetNext, Nightly.GetNext);
+        var right = JobCalendar.Create(job.GetPosition(), Nightly.GetNext, Nightly.GetNext);
         JobCalendar[] wrong =
         [
             right with { Latest = Midnight }, right with { Latest = Dates.Never }, right with { Next = Midnight },
             right with { Missed = new(Midnight.AddHours(1), Midnight.AddHours(2), Count: -1) }, right with { Version = 0 },
         ];
 
-        Assert.Equal([true, false, false, false, false, false], wrong.Prepend(right).Select(one => one.Fits(job.GetCue())));
+        Assert.Equal([true, false, false, false, false, false], wrong.Prepend(right).Select(one => one.Fits(job.GetPosition())));
     }
 
     private void Step(JobInput input, double hours) => job = job.Step(input, Midnight.AddHours(hours)).State;
@@ -116,7 +140,7 @@ public sealed class JobReducerTests
     private bool Ask(double hours)
     {
         Step(new JobInput.Tick(), hours);
-        var calendar = JobCalendar.Create(job.GetCue(), Nightly.GetNext, Nightly.GetNext);
+        var calendar = JobCalendar.Create(job.GetPosition(), Nightly.GetNext, Nightly.GetNext);
         Step(new JobInput.Ready(Guid.Empty, "a", ++token, Definition, calendar), hours);
         return job.IsRunning;
     }

@@ -46,7 +46,7 @@ public sealed class JobScheduleTests
     [InlineData("0 6 1 * 2", "write '*' for one of them")]
     [InlineData("0 6 * * 7-3/2", "write '0-3/2'")]
     [InlineData("0 6 * * MON/2", "write 'MON-SAT/2'")]
-    [InlineData("0 12 * * ? *", "the last is not the year")]
+    [InlineData("0 12 * * ? *", "six fields are second, minute")]
     public void What_dialects_read_differently_is_refused_with_a_clear_spelling(string cron, string advice) =>
         Assert.Contains(advice, Assert.Throws<ArgumentException>(() => Create(cron)).Message);
 

@@ -6,6 +6,7 @@ using System.Reactive.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using RxRaft.Testing;
 
@@ -212,6 +213,18 @@ public sealed class JobTests : IDisposable
         fleet.Advance(20);
 
         Assert.Equal(("1.3#1", "1 given up (no attempts left)", CrashLoop.Error), (Runs, History, Status.History[0].Error));
+    }
+
+    [Fact]
+    public void Job_that_makes_its_health_check_fail_uses_up_its_attempts()
+    {
+        Task run = Task.CompletedTask;
+        work = (_, time, stop) => run = Task.Delay(TimeSpan.FromSeconds(60), time, stop);
+        Add("a", raft => raft.AddJob<Report>("report", "0 3 * * *", configure: job => (job.HealthCheck, job.MaxAttempts) = ("db", 2))
+            .Services.AddHealthChecks().AddCheck("db", () => run.IsCompleted ? new(HealthStatus.Healthy) : new(HealthStatus.Unhealthy)));
+        Skip(hours: 3, seconds: 60);
+
+        Assert.Equal(("1.3#1, 1.3#2", "1 given up (no attempts left)"), (Runs, History));
     }
 
     [Fact]
@@ -528,7 +541,7 @@ public sealed class JobTests : IDisposable
             new WorkerCommand.ForLeases(new LeaseCommand.Revoke(lease)), new WorkerCommand.ForLeases(renew),
             new WorkerCommand.AdvanceJob(owner, table.Jobs[key.Group].Definition, default, Calendar: null),
             new WorkerCommand.EndAttempt(key.Group, lease.Holder, new(Token: 0, AttemptOutcome.Completed, default)),
-            new WorkerCommand.SteerJob(key.Group, new JobAction.Pause(), "ada"), new WorkerCommand.RemoveJob(key.Group),
+            new WorkerCommand.ControlJob(key.Group, new JobAction.Pause(), "ada"), new WorkerCommand.RemoveJob(key.Group),
         ];
 
         foreach (var command in commands)

@@ -1,7 +1,7 @@
 namespace RxRaft.Hosting;
 
 /// <summary>The occurrence at which a job is working, from its first attempt to its record.</summary>
-internal sealed record OpenRun(DateTimeOffset Occurrence)
+internal sealed record OpenOccurrence(DateTimeOffset Occurrence)
 {
     /// <summary>The operator who has asked for this run; null if it is one of the schedule.</summary>
     public string? Author { get; init; }
