@@ -40,7 +40,7 @@ public sealed class RaftOptionsValidatorTests
     [InlineData("Transport:MaxFrameBytes", "7", "MaxFrameBytes is 7: it must be 4096 to 67108864")]
     [InlineData("Transport:HandshakeTimeout", "0", "HandshakeTimeout is 00:00:00: it must be above 0 and at most one hour")]
     [InlineData("Storage:ReservedBytes", "-1", "Storage:ReservedBytes is -1: it must be at least 0")]
-    [InlineData("Storage:SegmentBytes", "1", "Storage:SegmentBytes is 1: it must be 4096 to 67108864 bytes")]
+    [InlineData("Storage:SegmentBytes", "1", "Storage:SegmentBytes is 1: it must be 4096 to 1073741824 bytes")]
     [InlineData("DataDirectory", "", "DataDirectory is '': name a directory")]
     [InlineData("Tls:CertificatePath", "no.pem", "Tls:CertificatePath is 'no.pem': the file does not exist")]
     [InlineData("Tls:CertificatePath", "no.pem", "Tls:PrivateKeyPath is '': the file does not exist")]

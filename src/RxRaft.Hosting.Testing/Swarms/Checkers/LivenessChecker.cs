@@ -1,6 +1,8 @@
+using RxRaft.Protocol;
+
 namespace RxRaft.Testing;
 
-/// <summary>Checks that the work gets done. It sees processes, answers and disks, and asks RxRaft nothing.</summary>
+/// <summary>Checks that the work gets done. It sees processes, answers and disks, and asks RxRaft only for its backoffs.</summary>
 internal sealed class LivenessChecker
 {
     private const string UptimeRule = "healthy processes keep running";
@@ -23,11 +25,13 @@ internal sealed class LivenessChecker
     private static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(30), IdleLimit = TimeSpan.FromSeconds(90);
 
     private readonly SwarmRun run;
+    private readonly CrashBackoffs backoffs;
     private readonly List<(Rule Rule, TimeSpan Limit)> goals;
 
     public LivenessChecker(SwarmRun run)
     {
         this.run = run;
+        backoffs = new(Site);
         goals =
         [
             .. Site.Processes.Select(process => (CreateUptimeRule(process), StartLimit)),
@@ -53,9 +57,10 @@ internal sealed class LivenessChecker
     public bool Check(TimeSpan start, TimeSpan end)
     {
         var isDecided = true;
+        var calmSince = Durations.Max(start, backoffs.GetEnd());
         foreach (var (rule, limit) in goals.Where(goal => run.Trace.Find(goal.Rule.Name) is null))
         {
-            if (rule.MeasureBreach(run, start) > limit)
+            if (rule.MeasureBreach(run, calmSince) > limit)
                 run.Trace.Fail(RuleKind.Liveness, rule.Name, $"it was false for {RunTrace.Format(limit)}. {rule.Describe()}".TrimEnd());
             isDecided &= rule.HeldAt >= end;
         }
