@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 
 namespace RxRaft.Testing;
 
@@ -15,6 +14,7 @@ internal sealed class CooperativeExecutor : IDisposable
     public const string VirtualTime = "Virtual Time";
 
     private const int MaxItemsPerInstant = 100_000;
+    private const int SamplesPerLimit = 20;
 
     /// <summary>The real time in which a work item of the test must show whether it wakes a process. It may run for ever.</summary>
     private static readonly TimeSpan TestItemLimit = TimeSpan.FromSeconds(2);
@@ -35,7 +35,7 @@ internal sealed class CooperativeExecutor : IDisposable
         RuntimeEvents.Add(this);
     }
 
-    /// <summary>The real time after which a turn counts as blocked.</summary>
+    /// <summary>The real time for which the thread that has the turn may wait. After that it counts as blocked.</summary>
     public TimeSpan BlockingLimit { get; init; } = TimeSpan.FromSeconds(20);
 
     /// <summary>Whether it no longer keeps the order: it is disposed, or a process has blocked it.</summary>
@@ -126,11 +126,12 @@ internal sealed class CooperativeExecutor : IDisposable
     /// <summary>Holds back the calling worker until its item has the turn.</summary>
     public void WaitForTurn(PoolWorkItem item, VirtualProcess process)
     {
-        for (var before = turn; !item.Hold(BlockingLimit); before = turn)
+        for (var timer = new TurnTimer(turn, BlockingLimit); !item.Hold(BlockingLimit / SamplesPerLimit);)
         {
-            if (!ReferenceEquals(before, turn) || Debugger.IsAttached) continue;
+            if (!ReferenceEquals(timer.Turn, turn)) timer = new(turn, BlockingLimit);
+            if (!timer.CheckExpired()) continue;
 
-            EndBlocked(before switch
+            EndBlocked(timer.Turn switch
             {
                 Turn.OfAction action => action.Process,
                 Turn.OfWorkItem work => work.Process,
@@ -207,7 +208,7 @@ internal sealed class CooperativeExecutor : IDisposable
 
         turn = new Turn.OfWorkItem(process, item);
         item.Release();
-        if (!PoolWaits.Wait(() => item.IsFinished, BlockingLimit)) EndBlocked(process);
+        if (!PoolWaits.Wait(() => item.IsFinished, turn, BlockingLimit)) EndBlocked(process);
         turn = new Turn.OfTest(Thread.CurrentThread);
     }
 

@@ -15,8 +15,15 @@ internal static class PoolWaits
     public static bool IsWakingWorker { get; private set; }
 
     /// <summary>Waits for a condition that another thread is about to fulfil.</summary>
-    /// <returns>False if the limit has passed.</returns>
-    public static bool Wait(Func<bool> condition, TimeSpan limit) => Spin(condition) || Poll(condition, limit, () => { });
+    /// <returns>False if the thread that has the turn is blocked.</returns>
+    public static bool Wait(Func<bool> condition, Turn turn, TimeSpan limit)
+    {
+        if (Spin(condition)) return true;
+
+        for (var timer = new TurnTimer(turn, limit); !condition(); Thread.Sleep(1))
+            if (timer.CheckExpired()) return false;
+        return true;
+    }
 
     /// <summary>Waits for a condition that needs a free worker, and lets the pool grow meanwhile.</summary>
     /// <remarks>All workers may be busy with other tests, or wait for their turn. By itself the pool adds two workers a second.</remarks>
@@ -28,7 +35,7 @@ internal static class PoolWaits
             if (waiterCount++ == 0) ThreadPool.GetMinThreads(out originalMinThreads, out _);
         try
         {
-            return Poll(condition, limit, WakeWorker);
+            return WakeWorkersUntil(condition, limit);
         }
         finally
         {
@@ -44,14 +51,14 @@ internal static class PoolWaits
         return false;
     }
 
-    private static bool Poll(Func<bool> condition, TimeSpan limit, Action beforePause)
+    private static bool WakeWorkersUntil(Func<bool> condition, TimeSpan limit)
     {
         var start = Stopwatch.GetTimestamp();
         while (!condition())
         {
             if (Stopwatch.GetElapsedTime(start) > limit && !Debugger.IsAttached) return false;
 
-            beforePause();
+            WakeWorker();
             Thread.Sleep(1);
         }
 

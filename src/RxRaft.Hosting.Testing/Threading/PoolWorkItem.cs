@@ -46,6 +46,9 @@ internal sealed class PoolWorkItem
     /// <summary>The process whose code it runs. For an item of the test it is null, until the item turns out to wake a process.</summary>
     public VirtualProcess? Process { get; set; }
 
+    /// <summary>The thread that runs it. Only for an item that has been taken.</summary>
+    public Thread Worker => worker!;
+
     /// <summary>Whether its worker has come to <see cref="Hold"/>.</summary>
     public bool IsHeld => isHeld;
 

@@ -267,5 +267,46 @@ public sealed class VirtualTimeTests
         Assert.StartsWith("S1 blocks a thread", failure.Message);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Code_that_is_only_slow_does_not_count_as_blocked(bool isOnThreadPool)
+    {
+        using var executor = new CooperativeExecutor((_, detail, _) => new TimeoutException(detail)) { BlockingLimit = Second };
+        using var process = new VirtualProcess("S1", executor, new TestScheduler(), isPaused: () => false);
+        var hasRun = false;
+
+        process.Run(() =>
+        {
+            ThreadPool.QueueUserWorkItem(_ =>
+            {
+                if (isOnThreadPool) Compute();
+                hasRun = true;
+            });
+            if (!isOnThreadPool) Compute();
+        });
+
+        Assert.True(hasRun);
+
+        static void Compute()
+        {
+            for (var clock = Stopwatch.StartNew(); clock.Elapsed < 2 * Second;) Thread.Yield();
+        }
+    }
+
+    [Fact]
+    public void Endless_loop_on_the_thread_pool_fails_the_test()
+    {
+        using var executor = new CooperativeExecutor((_, detail, _) => new TimeoutException(detail)) { BlockingLimit = Second / 20 };
+        using var process = new VirtualProcess("S1", executor, new TestScheduler(), isPaused: () => false);
+
+        var failure = Assert.Throws<TimeoutException>(() => process.Run(() => ThreadPool.QueueUserWorkItem(_ =>
+        {
+            while (!executor.HasEnded) Thread.Yield();
+        })));
+
+        Assert.StartsWith("S1 blocks a thread", failure.Message);
+    }
+
     private static async Task WaitForAnHour(TimeProvider time) => await Task.Delay(TimeSpan.FromHours(1), time);
 }
