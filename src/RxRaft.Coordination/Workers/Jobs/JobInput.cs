@@ -16,7 +16,8 @@ internal abstract record JobInput
     public sealed record Ready(Guid Holder, string Process, long Token, JobDefinition Definition, JobCalendar? Calendar) : JobInput;
 
     /// <summary>A process reports the end of its attempt. It may have lost the job by now.</summary>
-    public sealed record Ended(Guid Holder, AttemptReport Report) : JobInput;
+    /// <param name="IsUnhealthy">Whether the job is being taken from its owner because of the health check.</param>
+    public sealed record Ended(Guid Holder, AttemptReport Report, bool IsUnhealthy = false) : JobInput;
 
     /// <summary>The owner has released the job, has a new lease, or has let its lease expire. Only the last may be a death.</summary>
     public sealed record OwnerLost(bool HasDied) : JobInput;

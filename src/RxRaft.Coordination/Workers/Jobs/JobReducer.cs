@@ -7,7 +7,7 @@ namespace RxRaft.Hosting;
 /// <remarks>The models are the schedules of Temporal, and Kubernetes' CronJob. A run is three steps: a tick, a start and an end.</remarks>
 internal static class JobReducer
 {
-    public const string CloneAuthor = "a restore under another name";
+    private const string CloneAuthor = "a restore under another name";
 
     /// <summary>If the clock goes back by more, it was corrected, and the job must not wait for the wrong time. As in Vixie cron.</summary>
     private static readonly TimeSpan MaxClockError = TimeSpan.FromHours(3);
@@ -27,7 +27,7 @@ internal static class JobReducer
             JobInput.Ready ready => !wasCorrected && job.Accepts(ready, now)
                 ? current.AdvanceCursor(ready.Calendar!, ready.Definition, until: job.Clock).Then(passed => passed.Dispatch(ready))
                 : current,
-            JobInput.Ended(var holder, var report) => current.End(holder, report),
+            JobInput.Ended ended => current.End(ended),
             JobInput.OwnerLost(var hasDied) => current.LoseOwner(hasDied),
             JobInput.Requested(var action, var author) => current.ApplyAction(action, author),
 
@@ -47,7 +47,7 @@ internal static class JobReducer
         Queued = job.Queued > now ? null : job.Queued,
         Current = job.Current is { RetryAt: not null } run ? run with { RetryAt = now } : job.Current,
         Skipping = job.Skipping is { Reason: JobReason.Paused } rule ? rule with { Until = Dates.Min(rule.Until, now) } : null,
-        Failures = job.Failures is { } failures ? failures with { HeldUntil = default } : null,
+        Failures = job.Failures?.WithoutHold(),
         LastCompleted = job.LastCompleted > now ? null : job.LastCompleted,
     };
 
@@ -82,8 +82,7 @@ internal static class JobReducer
         { Current: null, Queued: null } => job,
 
         // A manual run has covered it.
-        { Current: null, Queued: { } queued } when queued <= job.LastCompleted =>
-            (job with { Queued = null }).Skip(Occurrences.Single(queued), JobReason.Missed),
+        { Current: null, Queued: { } queued } when queued <= job.LastCompleted => job.SkipQueued(JobReason.Missed),
         { Current: null, Queued: { } queued } => (job with { Current = new(queued), Queued = null }).Dispatch(ready),
         { Current: { } run } when run.Failures >= job.Definition.MaxAttempts =>
             job.GiveUp(JobReason.NoAttemptsLeft).Then(one => one.Dispatch(ready)),
@@ -113,10 +112,14 @@ internal static class JobReducer
     }
 
     /// <remarks>The process may have lost the job by now. Its report counts as long as no other attempt has begun.</remarks>
-    private static Next End(this JobState job, Guid holder, AttemptReport report)
+    private static Next End(this JobState job, JobInput.Ended input)
     {
+        // The job itself may be what makes its health check fail, as by overloading its database.
+        var report = input is { IsUnhealthy: true, Report.Outcome: AttemptOutcome.Interrupted } && job.IsRunning
+            ? input.Report with { Outcome = AttemptOutcome.Failed, Error = "its health check" }
+            : input.Report;
         if (job.Current is not { Attempt: { Phase: not AttemptPhase.Reported } attempt } run) return job;
-        if ((attempt.Holder, attempt.Token) != (holder, report.Token)) return job;
+        if ((attempt.Holder, attempt.Token) != (input.Holder, report.Token)) return job;
 
         var reported = run with { Attempt = attempt with { Phase = AttemptPhase.Reported, Duration = report.Duration } };
         var ended = attempt.Phase == AttemptPhase.Dead ? job.TakeBackDeath(reported) : job with { Current = reported };
@@ -140,7 +143,7 @@ internal static class JobReducer
     private static JobState TakeBackDeath(this JobState job, OpenOccurrence run) => job with
     {
         Current = run with { Failures = run.Failures - 1, Error = run.Failures > 1 ? run.Error : null },
-        Failures = job.Failures is { Deaths: > 0 } failures ? failures with { Deaths = failures.Deaths - 1, HeldUntil = default } : null,
+        Failures = job.Failures is { Deaths: > 0 } failures ? failures.WithoutHold() with { Deaths = failures.Deaths - 1 } : null,
     };
 
     private static Next LoseOwner(this JobState job, bool hasDied)
@@ -190,7 +193,7 @@ internal static class JobReducer
         JobAction.Run => job with
         {
             Current = (job.Current ?? new(job.Clock) { Author = author }) with { IsRequested = true, RetryAt = null },
-            Failures = job.Failures is { } failures ? failures with { HeldUntil = default } : null,
+            Failures = job.Failures?.WithoutHold(),
         },
         JobAction.Pause => job.Pause(author),
         JobAction.Resume when job.PausedBy is null => job,
@@ -208,8 +211,7 @@ internal static class JobReducer
     private static Next Pause(this JobState job, string author)
     {
         var current = job.Current is { } run ? run with { IsRequested = false } : null;
-        var paused = job with { PausedBy = job.PausedBy ?? author, Current = current, Queued = null };
-        return paused.Skip(job.Queued is { } queued ? Occurrences.Single(queued) : null, JobReason.Paused, author);
+        return (job with { PausedBy = job.PausedBy ?? author, Current = current }).SkipQueued(JobReason.Paused, author);
     }
 
     /// <remarks>The operator names the occurrence, so a request that comes late, or twice, cannot hit the next one.</remarks>
@@ -221,9 +223,8 @@ internal static class JobReducer
             return job.IsRunning ? skipped.With(new JobEffect.Cancel()) : skipped;
         }
 
-        if (job.Queued is { } queued && queued.ToUnixTimeSeconds() == second)
-            return (job with { Queued = null }).Skip(Occurrences.Single(queued), JobReason.Operator, author);
-        if (job.Next > job.Cursor && job.Next.ToUnixTimeSeconds() == second)
+        if (job.Queued?.ToUnixTimeSeconds() == second) return job.SkipQueued(JobReason.Operator, author);
+        if (job.KnownNext?.ToUnixTimeSeconds() == second)
             return job.Skipping?.Until >= job.Next ? job : job with { Skipping = new(job.Next, JobReason.Operator, author) };
 
         var record = job.History.LastOrDefault(one =>
@@ -240,7 +241,7 @@ internal static class JobReducer
 
     private static string DescribeOpen(this JobState job)
     {
-        DateTimeOffset?[] open = [job.Current?.Occurrence, job.Queued, job.Next > job.Cursor ? job.Next : null];
+        DateTimeOffset?[] open = [job.Current?.Occurrence, job.Queued, job.KnownNext];
         var times = open.OfType<DateTimeOffset>().Select(Dates.Format).DefaultIfEmpty("none at the moment");
         return $"the first occurrences that have not ended: {string.Join(", ", times)}";
     }
@@ -250,6 +251,9 @@ internal static class JobReducer
         var record = job.Current!.ToRecord(outcome, reason, job.Clock);
         return (job with { Current = null }).Record(record with { Author = author ?? record.Author });
     }
+
+    private static Next SkipQueued(this JobState job, JobReason reason, string? author = null) =>
+        job.Queued is { } queued ? (job with { Queued = null }).Skip(Occurrences.Single(queued), reason, author) : job;
 
     private static Next Skip(this JobState job, Occurrences? span, JobReason reason, string? author = null) => span is null
         ? job

@@ -119,7 +119,8 @@ internal sealed class JobRunner(
     private async Task<AttemptReport> ExecuteAsync(JobRun run, WorkContext context, CancellationToken stop)
     {
         var (activity, clock) = (JobTelemetry.Begin(name, run), services.Scheduler.StartStopwatch());
-        (string? Abort, Exception? Failure) end = default;
+        string? abortCause = null;
+        Exception? thrown = null;
         try
         {
             // What an attempt reports only restarts its progress timeout: it may still fail at its last step.
@@ -127,20 +128,20 @@ internal sealed class JobRunner(
         }
         catch (Exception failure)
         {
-            end.Failure = failure;
+            thrown = failure;
         }
 
         // A loop that tests its token returns without an exception, and leaves work undone. A shutdown can cause any exception.
         var outcome = run.IsMarkedCompleted ? AttemptOutcome.Completed
-            : end.Abort is not null ? AttemptOutcome.Failed
+            : abortCause is not null ? AttemptOutcome.Failed
             : stop.IsCancellationRequested ? AttemptOutcome.Interrupted
-            : end.Failure is null ? AttemptOutcome.Completed
+            : thrown is null ? AttemptOutcome.Completed
             : Volatile.Read(ref isClosed) ? AttemptOutcome.Interrupted
             : AttemptOutcome.Failed;
-        var error = outcome == AttemptOutcome.Failed ? end.Abort ?? end.Failure!.GetType().Name : "";
+        var error = outcome == AttemptOutcome.Failed ? abortCause ?? thrown!.GetType().Name : "";
         var ended = new AttemptReport(run.FencingToken, outcome, clock.Elapsed, error);
         services.Jobs.End(name, activity, ended);
-        services.Logger.Write(name, run, ended, end.Failure);
+        services.Logger.Write(name, run, ended, thrown);
         return ended;
 
         // The supervisor of the partition cancels the token, and notices if the attempt ignores that.
@@ -148,7 +149,7 @@ internal sealed class JobRunner(
         {
             if (stop.IsCancellationRequested) return;
 
-            end.Abort = cause;
+            abortCause = cause;
             context.Abort(cause, failure);
         }
     }

@@ -74,9 +74,13 @@ internal sealed record JobState(JobDefinition Definition, DateTimeOffset Clock, 
     [JsonIgnore]
     public DateTimeOffset NextReview => Dates.Min(IsDue ? Dates.Never : DueAt, IsOverdue ? Dates.Never : OverdueAt);
 
+    /// <summary>The first occurrence after the cursor; null if the owner has to compute it.</summary>
+    [JsonIgnore]
+    public DateTimeOffset? KnownNext => Next > Cursor ? Next : null;
+
     /// <summary>The first occurrence that has not ended; null if the owner has to compute it.</summary>
     [JsonIgnore]
-    public DateTimeOffset? FirstOpen => Current?.Occurrence ?? Queued ?? (Next > Cursor ? Next : null);
+    public DateTimeOffset? FirstOpen => Current?.Occurrence ?? Queued ?? KnownNext;
 
     [JsonIgnore]
     public JobPhase Phase =>

@@ -35,12 +35,8 @@ internal static class JobTable
             return WorkerResult.Done;
 
         var clean = report with { Duration = Clamp(report.Duration), Error = ForeignNames.Clean(report.Error) };
-
-        // The job itself may be what makes the check fail, as by overloading its database.
-        var isUnhealthy = table.FindGroup(group)?.GetRecord(0).Assignment?.Revocation == Revocation.Unhealthy && table.HasRunningJob(group);
-        if (isUnhealthy && report.Outcome == AttemptOutcome.Interrupted)
-            clean = clean with { Outcome = AttemptOutcome.Failed, Error = "its health check" };
-        var effects = table.Step(group, new JobInput.Ended(end.Holder, clean));
+        var isUnhealthy = table.FindGroup(group)?.GetRecord(0).Assignment?.Revocation == Revocation.Unhealthy;
+        var effects = table.Step(group, new JobInput.Ended(end.Holder, clean, isUnhealthy));
         return Answer(table, group, effects, isOwner: false);
     }
 

@@ -9,8 +9,6 @@ internal sealed class JobTelemetry(IMeterFactory? meters = null)
 {
     public const string NameTag = "rxraft.jobs.name", OutcomeTag = "rxraft.jobs.outcome";
 
-    private static readonly ActivitySource Source = new(RaftMetrics.MeterName, typeof(RaftNode).Assembly.GetName().Version?.ToString(3));
-
     private readonly Histogram<double>? durations = meters?.Create(RaftMetrics.MeterName).CreateHistogram(
         "rxraft.jobs.attempt.duration", "s",
         $"Attempts of jobs in this process, by {NameTag}, error.type and {OutcomeTag}: completed, failed or interrupted", tags: null,
@@ -22,7 +20,7 @@ internal sealed class JobTelemetry(IMeterFactory? meters = null)
         try
         {
             Activity.Current = null;
-            return Source.StartActivity($"job {job}")
+            return NodeTelemetry.Source.StartActivity($"job {job}")
                 ?.SetTag(NameTag, job)
                 .SetTag("rxraft.jobs.occurrence", TextFormat.Invariant($"{run.Occurrence:O}"))
                 .SetTag("rxraft.jobs.attempt", run.Attempt);

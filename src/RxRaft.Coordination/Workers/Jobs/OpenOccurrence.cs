@@ -72,6 +72,8 @@ internal sealed record JobFailures(DateTimeOffset Since, DateTimeOffset Last, st
     public DateTimeOffset HeldUntil { get; init; }
 
     public bool NeedsAlarm() => HasGivenUp || Deaths >= CrashLoop.MinDeaths || FailureStreak.NeedsAlarm(Exceptions, Last - Since);
+
+    public JobFailures WithoutHold() => this with { HeldUntil = default };
 }
 
 /// <summary>All occurrences of a job up to a time, inclusive, are to be skipped.</summary>

@@ -7,7 +7,8 @@ namespace RxRaft.Hosting;
 internal sealed class NodeTelemetry(NodeEventLogger eventLogger, RaftMetrics metrics, NodeHistory history, TimeProvider time)
     : INodeTelemetry
 {
-    private static readonly ActivitySource Source = new(
+    /// <summary>The source of all traces of RxRaft.</summary>
+    public static readonly ActivitySource Source = new(
         RaftMetrics.MeterName, typeof(RaftNode).Assembly.GetName().Version?.ToString(3) ?? "");
 
     private string campaignReason = MetricTagValues.NoLeader;       // why the node started its current campaign

@@ -26,6 +26,8 @@ public sealed class JobTests : IDisposable
     /// <summary>The day, the hour and the attempt of each start.</summary>
     private string Runs => string.Join(", ", starts.Select(one => $"{one.Run.Occurrence.Day}.{one.Run.Occurrence.Hour}#{one.Run.Attempt}"));
 
+    private DateTimeOffset Now => Cluster.Invoke(fleet.Leader, services => services.GetRequiredService<TimeProvider>().GetUtcNow());
+
     private SimulatedClient Owner => clients[starts[^1].Process];
 
     private string Alarm => Cluster[fleet.Leader].Status.Alarms.SingleOrDefault(one => one.Kind == WorkerAlarms.JobOverdue)?.Message ?? "";
@@ -323,6 +325,38 @@ public sealed class JobTests : IDisposable
     }
 
     [Fact]
+    public void Restored_job_has_the_history_of_its_backup_and_repeats_only_the_latest_occurrence()
+    {
+        AddReplicas("a");
+        Skip(hours: 3, seconds: 15);
+        var backup = Cluster.BackUpStorage(new(1));
+        foreach (var hours in new[] { 24, 24 }) Skip(hours, seconds: 15);
+
+        Restore(backup, isClone: false);
+
+        Assert.Equal("1.3#1, 2.3#1, 3.3#1, 3.3#1", Runs);
+        Assert.Equal("1 completed, 2 skipped (missed), 3 completed", History);
+        Assert.True(starts[3].Run.FencingToken > starts[2].Run.FencingToken);
+    }
+
+    [Fact]
+    public void Clone_runs_no_job_until_it_is_resumed()
+    {
+        AddReplicas("a");
+        Skip(hours: 3, seconds: 15);
+        Cluster.Kill(Owner);
+
+        Restore(Cluster.BackUpStorage(new(1)), isClone: true);
+        AddReplicas("b");
+        Skip(hours: 24, seconds: 15);
+        fleet.Operate(operations => operations.ResumeJobAsync("report", "ada"));
+        Skip(hours: 24, seconds: 15);
+
+        Assert.Equal("1.3#1, 3.3#1", Runs);
+        Assert.Equal("1 completed, 2 skipped (paused by a restore under another name), 3 completed", History);
+    }
+
+    [Fact]
     public void Paused_job_skips_its_occurrences_without_an_alarm()
     {
         AddReplicas("a");
@@ -568,10 +602,18 @@ public sealed class JobTests : IDisposable
         fleet.Advance(1);
     }
 
+    private void Restore(StorageBackup backup, bool isClone)
+    {
+        var state = NewCluster.Create(backup.State.Log, backup.State.CurrentTerm, new(1), Now, isClone, new SeededRandom(1).NextUInt64);
+        foreach (var node in Cluster.Nodes) Cluster.Crash(node);
+        Cluster.ReplaceCluster(new(1), backup with { State = state });
+        foreach (var node in Cluster.Nodes) Cluster.Restart(node);
+        fleet.Advance(60);
+    }
+
     private void SkipTo(DateTimeOffset date)
     {
-        var now = Cluster.Invoke(fleet.Leader, services => services.GetRequiredService<TimeProvider>().GetUtcNow());
-        Cluster.AdvanceWallClock(Durations.Max(date - now, TimeSpan.Zero));
+        Cluster.AdvanceWallClock(Durations.Max(date - Now, TimeSpan.Zero));
         fleet.Advance(7);
     }
 
