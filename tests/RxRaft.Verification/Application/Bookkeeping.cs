@@ -12,6 +12,7 @@ internal sealed class Bookkeeping(Shop shop)
 {
     private const string Closing = "closing", Sweeper = "sweeper", Operator = "ada";
     private const string Paused = "job is paused", RunByHand = "job is run by hand", Skipped = "occurrence is skipped";
+    private const string Removed = "job is removed";
 
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(10);
 
@@ -22,7 +23,9 @@ internal sealed class Bookkeeping(Shop shop)
     private readonly SortedDictionary<DateTimeOffset, JobRecord> records = [];
     private readonly List<string> wishes = [];
     private bool mayBePaused;
-    private (JobRun Run, int DataLosses)? latest;
+    private int removals;
+    private (JobRun Run, int History)? latest;
+    private (int History, DateTimeOffset Start) checkedPeriod;
     private TimeSpan completedAt;
 
     private Store Store => shop.Store;
@@ -30,11 +33,12 @@ internal sealed class Bookkeeping(Shop shop)
     private bool IsLate => shop.Swarm.Now - completedAt > TimeSpan.FromSeconds(runSeconds + 12);
 
     /// <summary>The occurrences follow the cluster's wall clock, also if a majority of the voters agrees on a wrong one.</summary>
-    private bool WasWallClockWrong =>
-        2 * shop.Swarm.Incidents.Where(one => one.Fault == Faults.WrongClock).DistinctBy(one => one.Process).Count() > shop.NodeCount;
+    private bool WasWallClockWrong => 2 * WrongClockCount > shop.NodeCount;
 
-    /// <summary>After a loss of data or a corrected clock, an occurrence can come again.</summary>
-    private bool HasOneHistory => shop.DataLossCount == 0 && !WasWallClockWrong;
+    private int WrongClockCount => shop.Swarm.Incidents.Where(one => one.Fault == Faults.WrongClock).DistinctBy(one => one.Process).Count();
+
+    /// <summary>Changes at each loss of data or removal, after which earlier occurrences can come again.</summary>
+    private int History => shop.DataLossCount + removals;
 
     public static void AddTo(Shop shop) => new Bookkeeping(shop).AddRules();
 
@@ -47,7 +51,7 @@ internal sealed class Bookkeeping(Shop shop)
         });
         shop.AddJob(_ => true, ObserveAsync);
         shop.AddJob(process => process.IsNode, job => job.RepeatAsync(2, end => SteerAsync(job, end)));
-        shop.Add(CreateWish(Paused), CreateWish(RunByHand), CreateWish(Skipped));
+        shop.Add(CreateWish(Paused), CreateWish(RunByHand), CreateWish(Skipped), CreateWish(Removed));
         shop.BecomesIdle = false;
         Store.AddFaults();
         Store.AddFaults([Closing, Sweeper]);
@@ -64,7 +68,7 @@ internal sealed class Bookkeeping(Shop shop)
     private Runs CreateRuns(IServiceProvider services) =>
         new(this, new(shop, services, CancellationToken.None), services.GetRequiredService<WorkContext>());
 
-    private bool IsAlarmDue() => IsLate && latest?.DataLosses == shop.DataLossCount && !WasWallClockWrong;
+    private bool IsAlarmDue() => IsLate && latest?.History == History && !WasWallClockWrong;
 
     private async Task CloseAsync(Job job, JobRun run, CancellationToken stop)
     {
@@ -79,8 +83,8 @@ internal sealed class Bookkeeping(Shop shop)
 
     private void CheckOrder(JobRun run)
     {
-        var before = latest?.DataLosses == shop.DataLossCount ? latest?.Run : null;
-        latest = (run, shop.DataLossCount);
+        var before = latest?.History == History ? latest?.Run : null;
+        latest = (run, History);
         shop.Swarm.Assert("only completed runs count", run.LastCompleted is not { } last || completed.Contains(last), $"{run}");
         if (before is null) return;
 
@@ -91,14 +95,20 @@ internal sealed class Bookkeeping(Shop shop)
 
     private async Task ObserveAsync(Job job)
     {
-        using var history = job.Get<RaftWorkers>().ObserveJobHistory(Closing).Subscribe(CheckRecord, onError: _ => { });
+        using var history = job.Get<RaftWorkers>().ObserveJobHistory(Closing)
+            .Subscribe(record => CheckRecord(record, job.Get<TimeProvider>().GetUtcNow()), onError: _ => { });
         await job.WaitAsync(seconds: 1e6, job.Stopping);
     }
 
     /// <summary>Each occurrence ends in exactly one recorded way, and that agrees with what the job has really done.</summary>
-    private void CheckRecord(JobRecord record)
+    private void CheckRecord(JobRecord record, DateTimeOffset now)
     {
-        if (!HasOneHistory) return;
+        if (WasWallClockWrong) return;
+        if (checkedPeriod.History != History)
+        {
+            checkedPeriod = (History, WrongClockCount == 0 ? now : DateTimeOffset.MaxValue);
+            records.Clear();
+        }
 
         var (swarm, isDone) = (shop.Swarm, completed.Contains(record.Occurrence));
         swarm.Assert("a completed occurrence was done", record.Outcome != JobOutcome.Completed || isDone, $"{record}");
@@ -107,6 +117,8 @@ internal sealed class Bookkeeping(Shop shop)
 
         for (var time = record.Occurrence; time <= record.LastOccurrence; time += Period)
         {
+            if (time <= checkedPeriod.Start) continue;
+
             var hasRun = started.Contains(time) && record is { Outcome: JobOutcome.Skipped, Reason: not JobReason.Operator };
             swarm.Assert("a skipped occurrence has not run", !hasRun, $"{record}");
             records.TryAdd(time, record);
@@ -114,7 +126,7 @@ internal sealed class Bookkeeping(Shop shop)
         }
 
         // Later occurrences may be skipped while one runs, but none is left behind by a run.
-        if (record.Attempts == 0) return;
+        if (record.Attempts == 0 || records.Count == 0) return;
 
         for (var time = records.Keys.First(); time < record.Occurrence; time += Period)
             swarm.Assert("each occurrence ends", records.ContainsKey(time), $"{time:u} has no record before {record}");
@@ -131,8 +143,24 @@ internal sealed class Bookkeeping(Shop shop)
         mayBePaused |= wishes.Contains(Paused);
         if (wishes.Remove(RunByHand)) await operations.RunJobAsync(Closing, Operator, end);
         else if (wishes.Remove(Skipped)) await operations.SkipJobAsync(Closing, occurrence, Operator, end);
+        else if (wishes.Remove(Removed)) await RemoveAsync(operations, end);
         else if (wishes.Contains(Paused) && status.PausedBy is null) await operations.PauseJobAsync(Closing, Operator, end);
         else if (!wishes.Contains(Paused) && status.PausedBy is not null) await operations.ResumeJobAsync(Closing, Operator, end);
+    }
+
+    /// <summary>Refused unless all replicas are away. The first one that returns then declares the job again.</summary>
+    private async Task RemoveAsync(RaftOperations operations, CancellationToken end)
+    {
+        // It may take effect at any time until the answer, and this process may not live to see that.
+        removals++;
+        try
+        {
+            await operations.RemoveJobAsync(Closing, end);
+        }
+        finally
+        {
+            removals++;
+        }
     }
 
     private Fault CreateWish(string name) => new(name, incident =>
