@@ -16,7 +16,7 @@ public record TcpConnectionOptions
     public int MaxFrameBytes { get; init; } = 4 << 20;
 
     /// <summary>
-    /// Maximum size of the send queue of one peer in bytes. Can be exceeded by one frame. <see cref="MaxFrameBytes"/> to 1 GiB;
+    /// Maximum size of the send queue of one peer in bytes. Can be exceeded by one frame. <see cref="MaxFrameBytes"/> to 256 MiB;
     /// default: 16 MiB.
     /// </summary>
     /// <remarks>
@@ -84,8 +84,8 @@ public record TcpConnectionOptions
         Seq<(bool IsInvalid, string Message)>(
             (MaxFrameBytes is < 4 << 10 or > 64 << 20,
                 TextFormat.Invariant($"{nameof(MaxFrameBytes)} is {MaxFrameBytes}: it must be 4096 to 67108864")),
-            (MaxQueuedBytes < MaxFrameBytes || MaxQueuedBytes > 1 << 30, TextFormat.Invariant(
-                $"{nameof(MaxQueuedBytes)} is {MaxQueuedBytes}: it must be {nameof(MaxFrameBytes)} to 1073741824")),
+            (MaxQueuedBytes < MaxFrameBytes || MaxQueuedBytes > 256 << 20, TextFormat.Invariant(
+                $"{nameof(MaxQueuedBytes)} is {MaxQueuedBytes}: it must be {nameof(MaxFrameBytes)} to 268435456")),
             (MaxConcurrentHandshakes <= 0, TextFormat.Invariant(
                 $"{nameof(MaxConcurrentHandshakes)} is {MaxConcurrentHandshakes}: it must be above 0")),
             (MaxClients <= 0, TextFormat.Invariant($"{nameof(MaxClients)} is {MaxClients}: it must be above 0")),

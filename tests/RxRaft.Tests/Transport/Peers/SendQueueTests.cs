@@ -73,6 +73,20 @@ public sealed class SendQueueTests : IDisposable
         Assert.InRange(socket.Writes[1].Length, 1, Options.MaxQueuedBytes + Options.MaxFrameBytes);
     }
 
+    [Fact, Trait(Category.Name, Category.Slow)]
+    public void Queue_of_the_largest_size_fills_up_and_drops_half()
+    {
+        var queue = CreateQueue(Options with { MaxFrameBytes = 4 << 20, MaxQueuedBytes = 256 << 20 });
+        var append = CreateAppend(round: 1, commandBytes: 1 << 20);
+
+        for (var count = 0; count < 256; count++) queue.Enqueue(append);
+        Assert.Equal((256, 0), (queue.Size.Messages, queue.DroppedMessages));
+
+        queue.Enqueue(append);
+        queue.Flush();
+        Assert.Equal((128, 129), (socket.WrittenMessages.Single().Count, queue.DroppedMessages));
+    }
+
     [Fact]
     public void Full_queue_without_appends_drops_new_messages()
     {
@@ -149,9 +163,9 @@ public sealed class SendQueueTests : IDisposable
         Assert.Empty(socket.Writes);
     }
 
-    private SendQueue CreateQueue()
+    private SendQueue CreateQueue(TcpTransportOptions? options = null)
     {
-        var (queue, connection) = (new SendQueue(Options, monitor), new Connection(socket, network.Loop));
+        var (queue, connection) = (new SendQueue(options ?? Options, monitor), new Connection(socket, network.Loop));
         connection.WhenClosed(failure => reportedFailure = failure);
         queue.Attach(connection);
         return queue;

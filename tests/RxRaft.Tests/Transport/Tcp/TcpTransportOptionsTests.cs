@@ -24,7 +24,7 @@ public sealed class TcpTransportOptionsTests
 
         Assert.Equal(
             "MaxFrameBytes is 4095: it must be 4096 to 67108864; "
-            + "MaxQueuedBytes is 4000: it must be MaxFrameBytes to 1073741824; "
+            + "MaxQueuedBytes is 4000: it must be MaxFrameBytes to 268435456; "
             + "MaxConcurrentHandshakes is 0: it must be above 0; "
             + "MaxReconnectDelay is 00:00:01: it must not be below MinReconnectDelay, 00:00:02; "
             + "HandshakeTimeout is 00:00:00: it must be above 0 and at most one hour; "

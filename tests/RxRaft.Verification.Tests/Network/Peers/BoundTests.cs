@@ -16,8 +16,8 @@ public sealed class BoundTests
         world.HasBadInput = true;
         var process = world.Sockets.StartProcess(IPAddress.Loopback, world.Scheduler);
         var node = new TcpTransportOptions(new(World.ClusterName), new(1), new(IPAddress.Loopback, 0)) { Network = process };
-        Check(4_096, 64 << 20, value => Starts(node with { MaxFrameBytes = (int)value, MaxQueuedBytes = 1 << 30 }));
-        Check(4 << 20, 1 << 30, value => Starts(node with { MaxQueuedBytes = (int)value }));
+        Check(4_096, 64 << 20, value => Starts(node with { MaxFrameBytes = (int)value, MaxQueuedBytes = 256 << 20 }));
+        Check(4 << 20, 256 << 20, value => Starts(node with { MaxQueuedBytes = (int)value }));
         Check(1, int.MaxValue, value => Starts(node with { MaxClients = unchecked((int)value) }));
         Check(1, int.MaxValue, value => Starts(node with { MaxConcurrentHandshakes = unchecked((int)value) }));
         Check(Millisecond, Hour, value => Starts(node with { KeepAliveInterval = new(value) }));
