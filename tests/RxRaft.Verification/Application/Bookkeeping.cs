@@ -138,11 +138,11 @@ internal sealed class Bookkeeping(Shop shop)
         if (wishes is [] && !mayBePaused) return;
 
         var operations = job.Get<RaftOperations>();
-        if ((await operations.GetJobsAsync(end)).SingleOrDefault() is not { Occurrence: { } occurrence } status) return;
+        if ((await operations.GetJobsAsync(end)).SingleOrDefault() is not { } status) return;
 
         mayBePaused |= wishes.Contains(Paused);
         if (wishes.Remove(RunByHand)) await operations.RunJobAsync(Closing, Operator, end);
-        else if (wishes.Remove(Skipped)) await operations.SkipJobAsync(Closing, occurrence, Operator, end);
+        else if (status.Occurrence is { } next && wishes.Remove(Skipped)) await operations.SkipJobAsync(Closing, next, Operator, end);
         else if (wishes.Remove(Removed)) await RemoveAsync(operations, end);
         else if (wishes.Contains(Paused) && status.PausedBy is null) await operations.PauseJobAsync(Closing, Operator, end);
         else if (!wishes.Contains(Paused) && status.PausedBy is not null) await operations.ResumeJobAsync(Closing, Operator, end);
