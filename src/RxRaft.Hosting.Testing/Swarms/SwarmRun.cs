@@ -27,6 +27,7 @@ internal sealed class SwarmRun : IDisposable
         Schedule = new(this, plan.FindAll(planned => !test.Omitted.Contains(planned.Number)));
         Operator = new(this);
         Rollout = new(this);
+        CrashBackoffs = new(Site);
         liveness = new(this);
         monitoring = new(this);
         promptness = new(this);
@@ -45,6 +46,8 @@ internal sealed class SwarmRun : IDisposable
     public Rollout Rollout { get; }
 
     public ClockJumps ClockJumps { get; }
+
+    public CrashBackoffs CrashBackoffs { get; }
 
     public RunTrace Trace => Site.Trace;
 
@@ -166,6 +169,7 @@ internal sealed class SwarmRun : IDisposable
         if (Schedule.BeginRepeated(planned)) Check(planned.Duration!.Value);
         Schedule.WaitForShortOnes();
         Check(MinCheckTime);
+        work.WaitForJobs();
         ClockJumps.IsSuspended = true;
         if (Trace.Failures is []) monitoring.RequireSilence();
         ClockJumps.IsSuspended = false;

@@ -1,5 +1,3 @@
-using RxRaft.Protocol;
-
 namespace RxRaft.Testing;
 
 /// <summary>Checks that the work gets done. It sees processes, answers and disks, and asks RxRaft only for its backoffs.</summary>
@@ -25,13 +23,11 @@ internal sealed class LivenessChecker
     private static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(30), IdleLimit = TimeSpan.FromSeconds(90);
 
     private readonly SwarmRun run;
-    private readonly CrashBackoffs backoffs;
     private readonly List<(Rule Rule, TimeSpan Limit)> goals;
 
     public LivenessChecker(SwarmRun run)
     {
         this.run = run;
-        backoffs = new(Site);
         goals =
         [
             .. Site.Processes.Select(process => (CreateUptimeRule(process), StartLimit)),
@@ -57,7 +53,7 @@ internal sealed class LivenessChecker
     public bool Check(TimeSpan start, TimeSpan end)
     {
         var isDecided = true;
-        var calmSince = Durations.Max(start, backoffs.GetEnd());
+        var calmSince = run.CrashBackoffs.Postpone(start);
         foreach (var (rule, limit) in goals.Where(goal => run.Trace.Find(goal.Rule.Name) is null))
         {
             if (rule.MeasureBreach(run, calmSince) > limit)

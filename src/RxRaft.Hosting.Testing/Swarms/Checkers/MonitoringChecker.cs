@@ -1,3 +1,5 @@
+using RxRaft.Hosting;
+
 namespace RxRaft.Testing;
 
 /// <summary>Compares what alarms and health checks say with what the swarm and the fakes know to be true.</summary>
@@ -7,7 +9,7 @@ internal sealed class MonitoringChecker
     public static readonly TimeSpan ReportLimit = TimeSpan.FromSeconds(75);
 
     /// <summary>The alarm of work that reports nothing outlasts its cause by a call that times out, a backoff, and 3 minutes.</summary>
-    public static readonly TimeSpan SilenceLimit = TimeSpan.FromMinutes(2) + Supervisor.LongRun;
+    private static readonly TimeSpan SilenceLimit = TimeSpan.FromMinutes(2) + Supervisor.LongRun;
 
     private static readonly TimeSpan ReportDelay = TimeSpan.FromMinutes(1), MinSilence = TimeSpan.FromSeconds(10);
 
@@ -45,7 +47,7 @@ internal sealed class MonitoringChecker
     /// <summary>Requires that all alarms end and all checks become healthy, and stay so. No fault may be left.</summary>
     public void RequireSilence()
     {
-        for (var end = run.Now + SilenceLimit; run.Now < end && run.WaitUntil(IsSilent, end - run.Now);)
+        for (var start = run.Now; !IsLate(run, start) && WaitForEndOfAlarms(run, start, IsSilent);)
         {
             // A restart ends an alarm even if its cause stays. It then takes a minute to come back.
             var hasRecentError = run.Now - run.Site.LastErrorAt < MinSilence;
@@ -55,6 +57,16 @@ internal sealed class MonitoringChecker
 
         bool IsSilent() => monitoring.Poll() is [] && monitoring.HaveAllAnswered;
     }
+
+    /// <returns>False if the condition does not hold in the time that alarms have to end.</returns>
+    public static bool WaitForEndOfAlarms(SwarmRun run, TimeSpan start, Func<bool> haveEnded)
+    {
+        var hasHeld = false;
+        run.WaitUntil(() => (hasHeld = haveEnded()) || IsLate(run, start), SilenceLimit + 2 * CrashLoop.MaxSpacing);
+        return hasHeld;
+    }
+
+    private static bool IsLate(SwarmRun run, TimeSpan start) => run.Now >= run.CrashBackoffs.Postpone(start) + SilenceLimit;
 
     private static Promise CreateReadinessPromise(Caller caller) => new(
         new("a process that the cluster does not serve says so",

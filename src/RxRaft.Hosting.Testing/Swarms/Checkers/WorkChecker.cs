@@ -46,12 +46,13 @@ internal sealed class WorkChecker
             Fail("each job completes", work.NeverCompleted, "did not complete in an hour. If nothing hangs, let the fakes be quicker");
 
         // The jump for one job may have made another one overdue. If that alarm stays, the monitoring checker fails the run.
-        WaitUntil(() => run.Now >= quietAt && !run.Site.Members.Exists(HasSlowAlarm), MaxJobTime);
+        WaitUntil(() => run.Now >= quietAt && !run.Site.Members.Exists(HasJobAlarm), MaxJobTime);
     }
 
-    /// <summary>These may last for minutes after the last fault: until a job runs again, or a backoff after deaths ends.</summary>
-    private static bool HasSlowAlarm(SwarmProcess node) => node.Has(WorkerAlarms.JobOverdue) || node.Has(WorkerAlarms.JobFailing)
-        || node.Alarms.Any(alarm => alarm.Message.Contains(CrashLoop.Error, StringComparison.Ordinal));
+    /// <summary>Waits for the end of the alarms for jobs. That may take the next occurrence, and so a jump of the clock.</summary>
+    public void WaitForJobs() => WaitUntil(() => !run.Site.Members.Exists(HasJobAlarm), MaxJobTime);
+
+    private static bool HasJobAlarm(SwarmProcess node) => node.Has(WorkerAlarms.JobOverdue) || node.Has(WorkerAlarms.JobFailing);
 
     private bool WaitUntil(Func<bool> holds, TimeSpan limit) => run.WaitUntil(() => holds() || run.Trace.Failures is not [], limit);
 

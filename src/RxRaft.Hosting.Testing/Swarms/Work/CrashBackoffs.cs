@@ -10,8 +10,10 @@ internal sealed class CrashBackoffs(Site site)
     private WorkerTable? latest;
     private TimeSpan end;
 
-    /// <summary>Returns the swarm's time at which the last known backoff ends; zero if there was none.</summary>
-    public TimeSpan GetEnd()
+    /// <summary>Returns the time from which a limit counts: its start, or the end of the last known backoff if that is later.</summary>
+    public TimeSpan Postpone(TimeSpan start) => Durations.Max(start, GetEnd());
+
+    private TimeSpan GetEnd()
     {
         var part = site.Leader?.RunningNode?.FindPart(WorkersPart.Instance.Name) as RaftNode<WorkerTable, WorkerCommand, WorkerResult>;
         if (part?.LatestState.State is not { } table || ReferenceEquals(table, latest)) return end;
