@@ -16,6 +16,9 @@ internal sealed class Bookkeeping(Shop shop)
 
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(10);
 
+    /// <summary>A node that applies nothing keeps the job until that is overdue (60 s), and its lease has expired (10 s).</summary>
+    private static readonly TimeSpan TakeoverLimit = TimeSpan.FromSeconds(80);
+
     /// <summary>The job is due every 10 s, so the longest runs miss occurrences.</summary>
     private readonly int runSeconds = shop.Choose(1, 4, 13);
 
@@ -59,7 +62,7 @@ internal sealed class Bookkeeping(Shop shop)
         shop.Swarm
             .Eventually("a singleton service runs", () => Store.IsServed(Sweeper) || !Store.CanBeServed(Sweeper), Shop.RecoveryLimit)
             .Eventually("a job completes", () => !IsLate || !Store.CanBeServed(Closing) || WasWallClockWrong,
-                Shop.RecoveryLimit + TimeSpan.FromSeconds(runSeconds))
+                TakeoverLimit + TimeSpan.FromSeconds(runSeconds))
             .HoldsOrIsReported("a service that does not run is reported", () => Store.IsServed(Sweeper) || Store.HangsUnnoticed(Sweeper),
                 Sweeper);
         shop.ExpectAlarm(WorkerAlarms.JobOverdue, "a job that does not complete", IsAlarmDue, promptSeconds: 75, WorkerAlarms.JobFailing);

@@ -58,6 +58,9 @@ internal abstract record JobEffect
     /// <summary>Takes the job from its owner, which cancels the attempt.</summary>
     public sealed record Cancel : JobEffect;
 
+    /// <summary>Makes the lease of the owner expire unless it sees this step. A node whose <c>Apply</c> has stopped still renews.</summary>
+    public sealed record CheckOwner : JobEffect;
+
     /// <param name="Problem">Continues a sentence that begins with the name of the job.</param>
     public sealed record Refuse(string Problem) : JobEffect;
 }

@@ -23,7 +23,7 @@ internal static class JobReducer
         var current = (wasCorrected ? job.Rewind(now) : job) with { Clock = now };
         var (state, effects) = input switch
         {
-            JobInput.Tick => current,
+            JobInput.Tick => current.IsOverdue ? new Next(current, new JobEffect.CheckOwner()) : current,
             JobInput.Ready ready => !wasCorrected && job.Accepts(ready, now)
                 ? current.AdvanceCursor(ready.Calendar!, ready.Definition, until: job.Clock).Then(passed => passed.Dispatch(ready))
                 : current,

@@ -90,6 +90,9 @@ internal static class JobTable
         // Both happen only to a job that was running, and so has an owner.
         if (effects.Exists(effect => effect is JobEffect.Move)) table.Edit(group).PassOn(number: 0);
         if (effects.Exists(effect => effect is JobEffect.Cancel)) table.Edit(group).Revoke(number: 0, Revocation.Operator);
+        if (effects.Exists(effect => effect is JobEffect.CheckOwner) && table.FindGroup(group) is { } own
+            && own.GetRecord(0).Owner is { } owner)
+            table.Notify(own.Members[owner].Holder);
         return effects;
     }
 
