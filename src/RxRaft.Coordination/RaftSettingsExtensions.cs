@@ -22,10 +22,14 @@ public static class RaftSettingsExtensions
     /// <exception cref="InvalidOperationException">The services already contain settings.</exception>
     /// <exception cref="ArgumentOutOfRangeException">The timeout is negative, or longer than a day.</exception>
     /// <remarks>
-    /// Options are bound from whole changes. A change that the options of a node reject is refused. If only other processes reject one,
-    /// their options have the last valid values, and their check <c>raft-settings</c>, with the tag <c>ready</c>, is degraded, as it is
-    /// during an outage. Listeners run outside the node, one change at a time. With <c>RaftSettings:Ignore=true</c> in its local
-    /// configuration, a process takes no settings from the cluster.
+    /// A change that the options of a node reject is refused. A running process whose options reject a change keeps its values, and reports
+    /// that; its check <c>raft-settings</c>, with the tag <c>ready</c>, is then degraded, as it is during an outage. A starting process
+    /// skips only such changes, and fails at any other invalid value. Listeners run outside the node, one change at a time. With
+    /// <c>RaftSettings:Ignore=true</c> in its local configuration, a process takes no settings from the cluster.
+    /// <para>
+    /// It replaces the default <see cref="IOptionsFactory{TOptions}"/>, so that options see whole changes, and the default
+    /// <see cref="IOptionsMonitor{TOptions}"/>, so that a reload of the settings never makes options throw.
+    /// </para>
     /// </remarks>
     public static TBuilder AddSettings<TBuilder>(
         this TBuilder builder, string[]? sections = null, IConfigurationManager? configuration = null, TimeSpan? startTimeout = null)
@@ -40,17 +44,32 @@ public static class RaftSettingsExtensions
             throw new InvalidOperationException("AddSettings was called twice: an application has the settings of one cluster");
 
         services.AddSingleton(_ => new SettingsProvider(sections ?? []));
-        services.AddTransient(typeof(IOptionsFactory<>), typeof(SettingsOptionsFactory<>));
-        services.AddSingleton(typeof(IOptionsMonitor<>), typeof(SettingsOptionsMonitor<>));
-        services.AddSingleton(typeof(IOptions<>), typeof(FixedOptions<>));
+        services.AddOptions().AddTransient(typeof(OptionsCreator<>));
+        ReplaceDefault(services, typeof(OptionsFactory<>), ServiceDescriptor.Transient(
+            typeof(IOptionsFactory<>), typeof(SettingsOptionsFactory<>)));
+        ReplaceDefault(services, typeof(OptionsMonitor<>), ServiceDescriptor.Singleton(
+            typeof(IOptionsMonitor<>), typeof(SettingsOptionsMonitor<>)));
         services.AddSingleton(provider => new SettingsValidator(provider, services, provider.GetRequiredService<SettingsProvider>()));
+        services.AddSingleton(provider => new SettingsCalls(GetClient(provider), GetValidator(provider), CreateLogger(provider)));
         services.AddSingleton(provider =>
-            new RaftSettings(GetClient(provider), GetValidator(provider), provider.GetRequiredService<RaftProcess>()));
+            new RaftSettings(GetClient(provider), GetCalls(provider), provider.GetRequiredService<RaftProcess>()));
         services.AddSingleton(provider => CreateLoader(provider, configuration, startTimeout));
         services.AddHostedService(provider => provider.GetRequiredService<SettingsLoader>());
         services.AddHealthChecks().AddCheck<SettingsLoader>("raft-settings", HealthStatus.Unhealthy, ["ready"]);
-        return builder.AddPart(provider => SettingsPart.Create(GetValidator(provider)));
+        return builder.AddPart(provider => SettingsPart.Create((state, call, client) => GetCalls(provider).Answer(state, call, client)));
     }
+
+    /// <summary>Leaves an implementation that the application has chosen.</summary>
+    private static void ReplaceDefault(IServiceCollection services, Type usual, ServiceDescriptor replacement)
+    {
+        var inForce = services.Last(service => service.ServiceType == replacement.ServiceType && !service.IsKeyedService);
+        if (inForce.ImplementationType == usual) services[services.IndexOf(inForce)] = replacement;
+    }
+
+    private static SettingsCalls GetCalls(IServiceProvider services) => services.GetRequiredService<SettingsCalls>();
+
+    private static ILogger CreateLogger(IServiceProvider services) =>
+        services.GetRequiredService<ILoggerFactory>().CreateExceptionSafeLogger(LogMessages.HostingCategory);
 
     private static SettingsValidator GetValidator(IServiceProvider services) => services.GetRequiredService<SettingsValidator>();
 
@@ -65,8 +84,8 @@ public static class RaftSettingsExtensions
         var provider = services.GetRequiredService<SettingsProvider>();
         configuration.Add(provider);
 
-        var logger = services.GetRequiredService<ILoggerFactory>().CreateExceptionSafeLogger(LogMessages.HostingCategory);
-        return new(GetClient(services), provider, GetValidator(services), services.GetRequiredService<RaftProcess>(), logger)
+        var process = services.GetRequiredService<RaftProcess>();
+        return new(GetClient(services), provider, GetValidator(services), GetCalls(services), process, CreateLogger(services))
         {
             StartTimeout = startTimeout,
             IsSwitchedOff = ReadSwitch(configuration[SettingsKeys.IgnoreSwitch]),

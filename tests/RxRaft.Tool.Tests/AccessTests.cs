@@ -28,6 +28,8 @@ public sealed class AccessTests : IAsyncLifetime
     private string[] Secured =>
         [.. GetTls("nodes"), "Clients:ada:IsOperator=true", "Clients:shop:Write:0=settings", "Clients:shop:Read:0=main"];
 
+    private string[] WithReader => [.. Secured, "Clients:guest:Read:0=settings"];
+
     public async Task InitializeAsync() => (await ToolRun.Run(
         "certs", "--cluster", "flags", "--nodes", "2,1", "--shared", "--clients", "ada,shop,guest", "--out", GetPath(""))).Succeeds();
 
@@ -65,13 +67,38 @@ public sealed class AccessTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Client_that_may_only_read_the_settings_cannot_make_a_node_try_its_values()
+    {
+        await StartNodeAsync(WithReader);
+        var settings = (await StartClientAsync("guest", raft => raft.AddSettings())).GetRequiredService<RaftSettings>();
+
+        await AssertRefusedAsync("may not change 'settings'", settings.SetAsync("Node:Count", "many"));
+    }
+
+    [Fact]
+    public async Task Operator_learns_of_a_change_that_a_client_rejects_which_may_only_read()
+    {
+        await StartNodeAsync(WithReader);
+        await StartClientAsync("guest", raft => raft.AddSettings().Services.AddOptions<Counts>().BindConfiguration("Client"));
+
+        (await RunAsAsync("ada", "settings", "set", "Client:Count=many", "--no-wait")).Succeeds();
+        using var timeout = new CancellationTokenSource(Replicas.MaxWait);
+        while (!(await RunAsAsync("ada", "parts")).Output.Contains("rejected changes", StringComparison.Ordinal))
+            timeout.Token.ThrowIfCancellationRequested();
+
+        (await RunAsAsync("ada", "settings", "set", "Client:Count=many"))
+            .Fails(ExitCode.Degraded, "'Client:Count' is invalid for Counts at guest (");
+        (await RunAsAsync("ada", "settings", "undo")).Succeeds("Undid revision 1");
+    }
+
+    [Fact]
     public async Task Changes_are_logged_with_the_name_from_the_certificate_and_without_values()
     {
         await StartNodeAsync(Secured);
         var settings = (await StartClientAsync("shop", raft => raft.AddSettings())).GetRequiredService<RaftSettings>();
 
         await settings.ChangeAsync(new SettingsChange().Set("Mail:Host", "private-1").By("ada"));
-        (await RunAsAsync("ada", "settings", "set", "Mail:Port=private-2")).Succeeds();
+        (await RunAsAsync("ada", "settings", "set", "Mail:Port=private-2", "--no-wait")).Succeeds();
         (await RunAsAsync("ada", "jobs", "pause", "none")).Fails(ExitCode.Refused, "There is no job 'none'");
 
         await WaitForLogAsync("shop (ada) has changed these settings, in revision 1: Mail:Host");
@@ -195,7 +222,7 @@ public sealed class AccessTests : IAsyncLifetime
             "Health:ReadTimeout=00:01:00", .. settings,
         ],
         (services, section) => services.AddRaft(section, new Flags()).ServeClients()
-            .AddLocks().AddWorkers().AddSettings().AddOperatorServer());
+            .AddLocks().AddWorkers().AddSettings().AddOperatorServer().Services.AddOptions<Counts>().BindConfiguration("Node"));
 
     private Task<IServiceProvider> StartClientAsync(string name, Action<RaftClusterBuilder> add) => StartAsync(
         [$"Addresses:0={raftAddress}", .. GetTls($"client-{name}")], (services, section) => add(services.AddRaftClient(section)));
@@ -230,4 +257,9 @@ public sealed class AccessTests : IAsyncLifetime
     ];
 
     private string GetPath(string name) => Path.Combine(directory.FullName, name);
+
+    private sealed class Counts
+    {
+        public int Count { get; set; }
+    }
 }

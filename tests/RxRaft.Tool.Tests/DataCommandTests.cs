@@ -16,7 +16,7 @@ public sealed class DataCommandTests(DataCommandTests.Service service) : IClassF
     [Fact]
     public async Task Settings_are_printed_by_key_or_by_section()
     {
-        (await Run("settings", "set", "Mail:Host=a=b", "Mail:Port=25", "Mailbox=x")).Succeeds("Changed Mail:Host, Mail:Port, Mailbox.");
+        (await Set("Mail:Host=a=b", "Mail:Port=25", "Mailbox=x")).Succeeds("Changed Mail:Host, Mail:Port, Mailbox.");
 
         Assert.Equal(["a=b"], (await Run("settings", "get", "mail:host")).Lines);
         Assert.Equal(["Mail:Host=a=b", "Mail:Port=25"], (await Run("settings", "get", "Mail")).Lines);
@@ -25,10 +25,10 @@ public sealed class DataCommandTests(DataCommandTests.Service service) : IClassF
     [Fact]
     public async Task Settings_change_only_if_the_condition_holds()
     {
-        (await Run("settings", "set", "Mode=a", "--if-missing", "Mode")).Succeeds();
+        (await Set("Mode=a", "--if-missing", "Mode")).Succeeds();
 
-        (await Run("settings", "set", "Mode=c", "--if", "Mode=b")).Fails(ExitCode.Refused, "'Mode' does not have the expected value");
-        (await Run("settings", "set", "--remove", "Mode", "--if", "Mode=a")).Succeeds();
+        (await Set("Mode=c", "--if", "Mode=b")).Fails(ExitCode.Refused, "'Mode' does not have the expected value");
+        (await Set("--remove", "Mode", "--if", "Mode=a")).Succeeds();
         (await Run("settings", "get", "Mode")).Fails(ExitCode.Refused, "There is no setting 'Mode'");
     }
 
@@ -39,7 +39,7 @@ public sealed class DataCommandTests(DataCommandTests.Service service) : IClassF
     [InlineData("Limits:MaxItems=1,000", "'Limits:MaxItems' would be invalid for Limits")]
     public async Task Bad_argument_changes_nothing(string argument, string error)
     {
-        (await Run("settings", "set", "Good=1", argument)).Fails(ExitCode.Usage, error);
+        (await Set("Good=1", argument)).Fails(ExitCode.Usage, error);
 
         (await Run("settings", "get", "Good")).Fails(ExitCode.Refused, "There is no setting");
     }
@@ -47,9 +47,9 @@ public sealed class DataCommandTests(DataCommandTests.Service service) : IClassF
     [Fact]
     public async Task List_is_replaced_as_a_whole()
     {
-        (await Run("settings", "set", "Hosts:0=a", "Hosts:1=b")).Succeeds();
+        (await Set("Hosts:0=a", "Hosts:1=b")).Succeeds();
 
-        (await Run("settings", "set", "Hosts:0=x", "--replace", "Hosts")).Succeeds();
+        (await Set("Hosts:0=x", "--replace", "Hosts")).Succeeds();
 
         Assert.Equal(["Hosts:$replace=true", "Hosts:0=x"], (await Run("settings", "get", "Hosts")).Lines);
     }
@@ -57,8 +57,8 @@ public sealed class DataCommandTests(DataCommandTests.Service service) : IClassF
     [Fact]
     public async Task Change_is_shown_with_its_author_and_can_be_undone()
     {
-        (await Run("settings", "set", "Speed=slow")).Succeeds();
-        (await Run("settings", "set", "Speed=fast")).Succeeds();
+        (await Set("Speed=slow")).Succeeds();
+        (await Set("Speed=fast")).Succeeds();
 
         Assert.Matches(@"^\d+ +20\S+ \S+Z +an operator at 127.0.0.1 +Speed +slow +fast", (await Run("settings", "history")).Lines[1]);
         (await Run("settings", "undo")).Succeeds("Speed: fast -> slow");
@@ -69,7 +69,7 @@ public sealed class DataCommandTests(DataCommandTests.Service service) : IClassF
     [Fact]
     public async Task Status_names_the_parts_and_their_tables_are_printed()
     {
-        (await Run("settings", "set", "Colour=green")).Succeeds();
+        (await Set("Colour=green")).Succeeds();
 
         Assert.Contains("Part settings: feature level 1.", (await Run("status")).Lines);
         Assert.Matches(@"settings: values\s+KEY +VALUE\s+Colour +green", (await Run("parts")).Output);
@@ -145,7 +145,7 @@ public sealed class DataCommandTests(DataCommandTests.Service service) : IClassF
     [InlineData("other", false)]
     public async Task Dashboard_shows_data_only_to_operators(string token, bool isShown)
     {
-        (await Run("settings", "set", "Shown=<b>")).Succeeds();
+        (await Set("Shown=<b>")).Succeeds();
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         http.DefaultRequestHeaders.Authorization = new("Bearer", token);
 
@@ -191,6 +191,8 @@ public sealed class DataCommandTests(DataCommandTests.Service service) : IClassF
         builder.Services.AddOptions<Limits>().BindConfiguration("Limits");
         return builder;
     }
+
+    private Task<ToolRun> Set(params string[] args) => Run(["settings", "set", "--no-wait", .. args]);
 
     private Task<ToolRun> Run(params string[] args) => ToolRun.Run([.. args, "--url", service.Url, "--token-file", service.TokenFile]);
 

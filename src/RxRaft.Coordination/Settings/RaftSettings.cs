@@ -12,16 +12,15 @@ namespace RxRaft.Hosting;
 /// </remarks>
 public sealed class RaftSettings
 {
-    /// <summary>After so many races, a change is applied anyway. If it does not fit the others, options keep their values.</summary>
+    /// <summary>After so many races, a change is applied anyway. If it does not fit the others, the processes reject it.</summary>
     private const int MaxChecks = 5;
 
     private readonly IRaftClient<SettingsState, SettingsCommand, SettingsResult> client;
-    private readonly SettingsValidator validator;
+    private readonly SettingsCalls calls;
     private readonly RaftProcess process;
 
-    internal RaftSettings(
-        IRaftClient<SettingsState, SettingsCommand, SettingsResult> client, SettingsValidator validator, RaftProcess process) =>
-        (this.client, this.validator, this.process) = (client, validator, process);
+    internal RaftSettings(IRaftClient<SettingsState, SettingsCommand, SettingsResult> client, SettingsCalls calls, RaftProcess process) =>
+        (this.client, this.calls, this.process) = (client, calls, process);
 
     /// <summary>All settings of the cluster, now and after changes, with the rules of <c>IRaftClient.Observe</c>.</summary>
     public IObservable<IReadOnlyDictionary<string, string>> Values =>
@@ -73,21 +72,12 @@ public sealed class RaftSettings
         for (var checks = 1; ; checks++)
         {
             var state = await client.ReadStateAsync(cancellationToken).ConfigureAwait(false);
-            var problem = await FindProblemAsync(state, command, cancellationToken).ConfigureAwait(false);
+            var problem = await calls.FindProblemAsync(state, command, cancellationToken).ConfigureAwait(false);
             if (!string.IsNullOrEmpty(problem)) return new(SettingsOutcome.Invalid, problem);
 
             var guarded = checks < MaxChecks ? command with { CheckedRevision = state.Revision } : command;
             var result = await client.ProposeAsync(guarded, cancellationToken).ConfigureAwait(false);
             if (result.Outcome != SettingsOutcome.Outdated) return result;
         }
-    }
-
-    /// <remarks>A client may lack the options of the nodes, so it also asks one of them.</remarks>
-    private async Task<string?> FindProblemAsync(SettingsState state, SettingsCommand command, CancellationToken cancellationToken)
-    {
-        var problem = validator.FindProblem(state, command);
-        return problem is null && client is RaftClient<SettingsState, SettingsCommand, SettingsResult>
-            ? await client.ReadAsync(SettingsPart.CreateCheck(validator), command, cancellationToken).ConfigureAwait(false)
-            : problem;
     }
 }

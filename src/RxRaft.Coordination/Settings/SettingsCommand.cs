@@ -7,7 +7,8 @@ namespace RxRaft.Hosting;
 internal sealed record Setting(string Key, string? Value);
 
 /// <summary>A command of the <see cref="SettingsStateMachine"/>.</summary>
-[JsonDerivedType(typeof(Change), "change"), JsonDerivedType(typeof(Undo), "undo"), JsonDerivedType(typeof(Reject), "reject")]
+[JsonDerivedType(typeof(Change), "change"), JsonDerivedType(typeof(Undo), "undo")]
+[JsonDerivedType(typeof(Reject), "reject"), JsonDerivedType(typeof(Withdraw), "withdraw")]
 internal abstract record SettingsCommand
 {
     private SettingsCommand() { }
@@ -22,9 +23,11 @@ internal abstract record SettingsCommand
     /// <summary>Gives the keys of an earlier change the values that they had before it.</summary>
     public sealed record Undo(long Revision, string Author) : SettingsCommand;
 
-    /// <summary>Records that the values of a revision are invalid for some options of a process.</summary>
-    /// <param name="Key">The key that has made them invalid.</param>
-    public sealed record Reject(long Revision, string Options, string Key, string Process) : SettingsCommand;
+    /// <summary>Records that a running process does not use some changes.</summary>
+    public sealed record Reject(ImmutableList<long> Revisions, SettingsRejection Report) : SettingsCommand;
+
+    /// <summary>Records that the process uses them after all.</summary>
+    public sealed record Withdraw(ImmutableList<long> Revisions, string Process) : SettingsCommand;
 }
 
 internal enum SettingsOutcome { Applied, ConditionFailed, Invalid, Outdated }

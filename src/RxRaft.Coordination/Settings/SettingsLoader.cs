@@ -9,13 +9,14 @@ using System.Threading.Tasks;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using SettingValues = System.Collections.Immutable.ImmutableSortedDictionary<string, string>;
 
 namespace RxRaft.Hosting;
 
 /// <summary>Keeps the <see cref="SettingsProvider"/> current, holds back the start of the host until it is, and reports outages.</summary>
 internal sealed class SettingsLoader(
     IRaftClient<SettingsState, SettingsCommand, SettingsResult> client, SettingsProvider provider, SettingsValidator validator,
-    RaftProcess process, ILogger logger)
+    SettingsCalls calls, RaftProcess process, ILogger logger)
     : IHostedLifecycleService, IHealthCheck, IDisposable
 {
     private static readonly TimeSpan WarningInterval = TimeSpan.FromSeconds(10);
@@ -26,16 +27,26 @@ internal sealed class SettingsLoader(
     /// <summary>A node that is in reach answers a stale read at once.</summary>
     private static readonly TimeSpan StaleReadTimeout = TimeSpan.FromSeconds(2);
 
+    /// <summary>A setup may fail only for a moment. And a starting process must leave the running ones time to report a change.</summary>
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(5);
+
     private readonly Lock gate = new();
 
     /// <summary>The revision that all listeners have seen.</summary>
     private readonly ReplaySubject<long> loadedRevision = new(bufferSize: 1);
 
     private readonly SingleAssignmentDisposable subscription = new();
+    private readonly SerialDisposable retry = new();
     private volatile string obstacle = "the cluster has no leader, or is out of reach";
-    private volatile IReadOnlyList<InvalidOptions> invalidOptions = [];
     private volatile bool hasStoppedWaiting;
-    private long reportedRevision = -1;
+
+    /// <summary>Null until the first settings are published.</summary>
+    private volatile AcceptedSettings? accepted;
+
+    /// <summary>The options that cannot be created any more from settings that this process has accepted.</summary>
+    private volatile IReadOnlyList<InvalidOptions> spoiledOptions = [];
+
+    private SettingsState latest = SettingsState.Empty;
 
     /// <summary>After this time the host starts without the current settings. Null to wait for them.</summary>
     public TimeSpan? StartTimeout { get; init; }
@@ -54,7 +65,7 @@ internal sealed class SettingsLoader(
 
         subscription.Disposable = client.States
             .RetryRequests(process.LeaseScheduler, failure => obstacle = failure.Message)
-            .Subscribe(latest => Load(latest.State, isStale: false), loadedRevision.OnError, loadedRevision.OnCompleted);
+            .Subscribe(next => OnState(next.State), loadedRevision.OnError, loadedRevision.OnCompleted);
 
         using var warnings = process.Time.CreateTimer(_ => logger.SettingsAwaited(obstacle), null, WarningInterval, WarningInterval);
         using var timeout = new LinkedTimeout(StartTimeout ?? Timeout.InfiniteTimeSpan, process.Time, cancellationToken);
@@ -72,15 +83,16 @@ internal sealed class SettingsLoader(
     {
         if (IsSwitchedOff)
             return HealthCheckResult.Degraded($"The settings of the cluster are ignored: remove {SettingsKeys.IgnoreSwitch}");
-        if (provider.Current is null)
+        if (accepted is null)
             return new(hasStoppedWaiting ? HealthStatus.Degraded : context.Registration.FailureStatus,
                 $"The settings are not loaded yet: {obstacle}");
 
         var problem = await FindLagAsync(cancellationToken).ConfigureAwait(false);
-        var loaded = TextFormat.Invariant($"The settings are those of revision {provider.Current.Revision}");
-        if (invalidOptions.MinBy(options => options.HasEarlierValues) is { } invalid)
-            return new(invalid.HasEarlierValues ? HealthStatus.Degraded : context.Registration.FailureStatus,
-                $"{loaded}, but '{invalid.Key}' is invalid for {invalid.Options}: the log says why");
+        var loaded = TextFormat.Invariant($"The settings are those of revision {accepted.Revision}");
+        if (accepted.Rejected is [{ Problem: { } rejected }, ..])
+            return HealthCheckResult.Degraded($"{loaded}, without the change of '{rejected.Key}': it is invalid for {rejected.Options}");
+        if (spoiledOptions is [var spoiled, ..])
+            return HealthCheckResult.Degraded($"{loaded}, but {spoiled.Options} cannot be created any more: the log says why");
         return problem is null
             ? HealthCheckResult.Healthy(loaded)
             : HealthCheckResult.Degraded($"{loaded}, and may be out of date: {problem}");
@@ -96,7 +108,17 @@ internal sealed class SettingsLoader(
 
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    public void Dispose() => subscription.Dispose();
+    public void Dispose()
+    {
+        subscription.Dispose();
+        retry.Dispose();
+    }
+
+    private static InvalidOperationException CreateStartFailure(InvalidOptions invalid) => new(
+        $"The setting '{invalid.Key}' is invalid for {invalid.Options}, so this process does not start. Correct it with: rxraft settings "
+        + $"set {invalid.Key}=VALUE. If too few nodes run for that, start them with RaftSettings__Ignore=true in their environment. If "
+        + $"this process does not use these options, name its sections in AddSettings. The cause: {invalid.Failure.Message}",
+        invalid.Failure);
 
     /// <summary>Takes what any node in reach has. If none answers, the host starts with its other sources alone.</summary>
     private async Task LoadStaleAsync(CancellationToken cancellationToken)
@@ -105,7 +127,7 @@ internal sealed class SettingsLoader(
         try
         {
             var (_, state) = await client.ReadStaleAsync(SettingsPart.State, timeout.Token).ConfigureAwait(false);
-            Load(state, isStale: true);
+            OnStaleState(state);
             logger.SettingsNotAwaited(TextFormat.Invariant($"those of revision {state.Revision}, which may be old"), obstacle);
         }
         catch (Exception failure) when (failure is RaftRequestException or OperationCanceledException)
@@ -118,18 +140,70 @@ internal sealed class SettingsLoader(
         await Task.Yield();     // the start must not continue on a thread of the node or of its timers
     }
 
-    private void Load(SettingsState state, bool isStale)
+    private void OnState(SettingsState state)
     {
         lock (gate)
         {
-            var before = provider.Current;
-            if (isStale && before is not null) return;
+            // A restore can repeat a revision with other values.
+            var isKnown = accepted?.Revision == state.Revision && SettingsState.FindChangedKeys(latest.Values, state.Values) is [];
+            latest = state;
+            if (!isKnown) Load(isRetry: false);
+        }
+    }
 
-            if (before is not null) LogChanges(state, after: before.Revision);
-            Publish(state);
-            Validate(SettingsState.FindChangedKeys((before ?? SettingsState.Empty).Values, provider.Current!.Values));
-            if (!isStale) ReportInvalidOptions(state);
-            loadedRevision.OnNext(state.Revision);
+    private void OnStaleState(SettingsState state)
+    {
+        lock (gate)
+        {
+            if (accepted is not null) return;
+
+            latest = state with { Values = state.Values.WithComparers(SettingsKeys.Comparer) };     // the result of a query has lost it
+            if (TryStart() is { } invalid) throw CreateStartFailure(invalid);
+        }
+    }
+
+    private void Load(bool isRetry)
+    {
+        if (accepted is not null || hasStoppedWaiting) Follow();
+        else if (TryStart() is not { } invalid) return;
+        else if (isRetry) loadedRevision.OnError(CreateStartFailure(invalid));
+        else retry.Disposable ??= ScheduleRetry();
+    }
+
+    /// <returns>Null if the settings are published; otherwise options that reject a change which no process has reported.</returns>
+    private InvalidOptions? TryStart()
+    {
+        var (next, dryRun) = Advance(AcceptedSettings.SkipRejected(latest));
+        if (validator.FindInvalid(SettingsState.Empty.Values, dryRun).FirstOrDefault() is { } invalid) return invalid;
+
+        Publish(next, dryRun, spoiled: []);
+        return null;
+    }
+
+    private void Follow()
+    {
+        var before = accepted ?? AcceptedSettings.None;
+        if (accepted is not null) LogChanges(latest, after: before.Revision);
+        var (next, dryRun) = Advance(before);
+        Publish(next, dryRun, [.. validator.FindInvalid(SettingsState.Empty.Values, dryRun)]);
+        Report(before, next);
+    }
+
+    /// <returns>Also the dry run of the values that are accepted.</returns>
+    private (AcceptedSettings Next, DryRun DryRun) Advance(AcceptedSettings before)
+    {
+        DryRun? lastValid = null;
+        var next = before.Advance(latest, FindProblem);
+        return (next, lastValid ?? validator.Try(next.Values));
+
+        InvalidOptions? FindProblem(SettingValues from, SettingValues to)
+        {
+            if (SettingsState.FindChangedKeys(provider.Select(from), provider.Select(to)) is []) return null;
+
+            var dryRun = validator.Try(to);
+            var problem = validator.FindInvalid(from, dryRun).FirstOrDefault();
+            if (problem is null) lastValid = dryRun;
+            return problem;
         }
     }
 
@@ -143,43 +217,53 @@ internal sealed class SettingsLoader(
         }
     }
 
-    private void Publish(SettingsState state)
+    private void Publish(AcceptedSettings next, DryRun dryRun, IReadOnlyList<InvalidOptions> spoiled)
     {
+        foreach (var one in FindNew(GetProblems(accepted), GetProblems(next))) logger.SettingsRejected(one.Failure, one.Key, one.Options);
+        foreach (var one in FindNew(spoiledOptions, spoiled)) logger.SettingsBecameInvalid(one.Failure, one.Key, one.Options);
         try
         {
-            provider.Publish(state);
+            provider.Publish(dryRun);
         }
         catch (AggregateException failure)
         {
             logger.SettingsListenerFailed(failure.Flatten());
         }
+
+        (accepted, spoiledOptions) = (next, spoiled);
+        retry.Disposable = next.Rejected.IsEmpty && spoiled is [] ? null : ScheduleRetry();
+        loadedRevision.OnNext(next.Revision);
+
+        static IEnumerable<InvalidOptions> GetProblems(AcceptedSettings? settings) =>
+            settings?.Rejected.Select(group => group.Problem!) ?? [];
+
+        static IEnumerable<InvalidOptions> FindNew(IEnumerable<InvalidOptions> earlier, IEnumerable<InvalidOptions> now) =>
+            now.ExceptBy(earlier.Select(one => (one.Options, one.Key)), one => (one.Options, one.Key));
     }
 
-    /// <summary>Tries all options now. The first request that needs them may come only after a deployment has continued.</summary>
-    private void Validate(List<string> changedKeys)
+    private void Report(AcceptedSettings before, AcceptedSettings next)
     {
-        if (changedKeys is []) return;
+        var open = latest.History.Where(SettingsStateMachine.HasRoomForReport).Select(change => change.Number).ToHashSet();
+        foreach (var group in next.Rejected.Where(group => group.Revisions.Exists(open.Contains)))
+            calls.Report(new SettingsCommand.Reject(group.Revisions, new(process.Name, group.Problem!.Options, group.Problem.Key)));
 
-        var earlier = invalidOptions;
-        invalidOptions = validator.FindInvalidOptions(changedKeys, earlier);
-        foreach (var invalid in invalidOptions.ExceptBy(earlier.Select(GetIdentity), GetIdentity))
-            logger.SettingsRejected(invalid.Failure, invalid.Key, invalid.Options);
-
-        static (string, string, string) GetIdentity(InvalidOptions invalid) => (invalid.Options, invalid.Key, invalid.Failure.Message);
+        var taken = before.Rejected.SelectMany(group => group.Revisions).Except(next.Rejected.SelectMany(group => group.Revisions));
+        if (taken.ToList() is [_, ..] revisions) calls.Report(new SettingsCommand.Withdraw([.. revisions], process.Name));
     }
 
-    /// <remarks>Once for each revision. If a report is lost, the log and the health check of this process still show the problem.</remarks>
-    private void ReportInvalidOptions(SettingsState state)
+    private ITimer ScheduleRetry() => process.Time.CreateTimer(_ => Retry(), state: null, RetryInterval, Timeout.InfiniteTimeSpan);
+
+    private void Retry()
     {
-        if (state.Revision == reportedRevision) return;
-
-        reportedRevision = state.Revision;
-        var reports = invalidOptions.Select(one => new SettingsCommand.Reject(state.Revision, one.Options, one.Key, process.Name));
-        foreach (var report in reports.Where(report => SettingsStateMachine.IsNew(state, report))) _ = TryProposeAsync(report);
+        try
+        {
+            lock (gate) Load(isRetry: true);
+        }
+        catch (ObjectDisposedException)
+        {
+            // The host is being disposed.
+        }
     }
-
-    private async Task TryProposeAsync(SettingsCommand.Reject report) =>
-        await ((Task)client.ProposeInternalAsync(report)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     /// <remarks>The caller must not continue on the thread that delivers the later changes.</remarks>
     private async Task WaitForRevisionAsync(long revision, CancellationToken cancellationToken)

@@ -8,8 +8,14 @@ internal static partial class SettingsLog
     [LoggerMessage(80, LogLevel.Warning, "The host does not start before it has the settings of the cluster: {Obstacle}")]
     public static partial void SettingsAwaited(this ILogger logger, string obstacle);
 
-    [LoggerMessage(81, LogLevel.Error, "The setting '{Key}' is invalid for {Options}, which keeps its last valid values: correct it")]
+    [LoggerMessage(81, LogLevel.Error, "The setting '{Key}' is invalid for {Options}, so this process rejects its change: correct it")]
     public static partial void SettingsRejected(this ILogger logger, Exception failure, string key, string options);
+
+    [LoggerMessage(88, LogLevel.Error, "{Options} cannot be created any more, so this process would not start again: look at '{Key}'")]
+    public static partial void SettingsBecameInvalid(this ILogger logger, Exception failure, string key, string options);
+
+    [LoggerMessage(87, LogLevel.Information, "The change of a client was refused, because '{Key}' would be invalid for {Options}")]
+    public static partial void SettingsRefused(this ILogger logger, Exception failure, string key, string options);
 
     [LoggerMessage(82, LogLevel.Error, "A listener of the configuration threw an exception at a change of the settings")]
     public static partial void SettingsListenerFailed(this ILogger logger, Exception failure);

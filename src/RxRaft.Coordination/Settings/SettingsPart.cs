@@ -20,41 +20,51 @@ internal static class SettingsPart
             ResultSerializer = SettingsStateMachine.Instance.StateSerializer,
         }.ChangedBy<SettingsCommand.Change>().ChangedBy<SettingsCommand.Undo>();
 
-    public static RaftPart<SettingsState, SettingsCommand, SettingsResult> Create(SettingsValidator validator) =>
-        new(Name, SettingsStateMachine.Instance, Revision, State, Values, CreateCheck(validator))
+    /// <param name="answer">Answers the calls of remote clients.</param>
+    public static RaftPart<SettingsState, SettingsCommand, SettingsResult> Create(PartCall<SettingsState> answer) =>
+        new(Name, SettingsStateMachine.Instance, Revision, State, Values)
         {
             Describe = (state, _) => Describe(state),
-            Admit = (command, client) => client.Name is { } name ? Sign(command, name) : command,
+            Admit = (command, client) => Sign(command, client),
+            Answer = answer,
         };
 
-    /// <summary>Says why the options of the process that runs it reject a command; empty if they accept it.</summary>
-    public static RaftQuery<SettingsState, SettingsCommand, string> CreateCheck(SettingsValidator validator) =>
-        new("check", (state, command) => validator.FindProblem(state, command) ?? "");
-
     /// <summary>Returns the history, newest first.</summary>
-    public static List<SettingsHistoryEntry> DescribeHistory(SettingsState state) =>
-    [
-        .. from step in state.WalkBack()
-           let changes = step.Change.Replaced
-               .ConvertAll(old => new ChangedSetting(old.Key, old.Value, step.After.GetValueOrDefault(old.Key)))
-           select new SettingsHistoryEntry(step.Change.Number, step.Change.Date, step.Change.Author, changes),
-    ];
-
-    /// <summary>Puts the name from a client's certificate before the author that the client claims.</summary>
-    private static SettingsCommand Sign(SettingsCommand command, string client) => command switch
+    public static List<SettingsHistoryEntry> DescribeHistory(SettingsState state)
     {
-        SettingsCommand.Change change => change with { Author = $"{client} ({change.Author})" },
-        SettingsCommand.Undo undo => undo with { Author = $"{client} ({undo.Author})" },
-        SettingsCommand.Reject reject => reject,
-        _ => throw Unreachable.Case(command),
-    };
+        var rejected = state.FindRejectedRevisions();
+        return
+        [
+            .. from step in state.WalkBack()
+               let change = step.Change
+               let keys = change.Replaced.ConvertAll(old => new ChangedSetting(old.Key, old.Value, step.After.GetValueOrDefault(old.Key)))
+               select new SettingsHistoryEntry(
+                   change.Number, change.Date, change.Author, keys, rejected.Contains(change.Number) ? change.Rejections : []),
+        ];
+    }
+
+    /// <summary>Puts the name from a client's certificate before what the client says of itself.</summary>
+    public static SettingsCommand Sign(SettingsCommand command, ClientAccess client)
+    {
+        return client.Name is null ? command : command switch
+        {
+            SettingsCommand.Change change => change with { Author = Prefix(change.Author) },
+            SettingsCommand.Undo undo => undo with { Author = Prefix(undo.Author) },
+            SettingsCommand.Reject reject => reject with { Report = reject.Report with { Process = Prefix(reject.Report.Process) } },
+            SettingsCommand.Withdraw withdraw => withdraw with { Process = Prefix(withdraw.Process) },
+            _ => throw Unreachable.Case(command),
+        };
+
+        string Prefix(string claimed) => $"{client.Name} ({claimed})";
+    }
 
     private static IEnumerable<PartTable> Describe(SettingsState state)
     {
         yield return new("values", ["key", "value"], state.Values.Select(pair => new[] { pair.Key, pair.Value }));
-        if (state.Rejections.IsEmpty) yield break;
-
-        var rows = state.Rejections.Select(rejection => new[] { rejection.Key, rejection.Options, string.Join(", ", rejection.Processes) });
-        yield return new("rejected values", ["key", "options", "first processes"], rows);
+        var rows = DescribeHistory(state)
+            .SelectMany(change => change.Rejections, (change, report) =>
+                new[] { TextFormat.Invariant($"{change.Revision}"), report.Key, report.Options, report.Process })
+            .ToList();
+        if (rows is not []) yield return new("rejected changes", ["revision", "key", "options", "process"], rows);
     }
 }

@@ -13,14 +13,22 @@ internal sealed class SettingsProvider(string[] sections) : ConfigurationProvide
     [ThreadStatic]
     private static Pin? pinned;
 
-    private volatile Publication? current;
+    private volatile View current = View.Empty;
+
+    /// <summary>The dry run of the values that are being published; null at other times.</summary>
+    private volatile DryRun? reloading;
+
     private IConfigurationRoot? root;
 
-    /// <summary>The part of the settings that this process takes. Null until they are loaded.</summary>
-    public SettingsState? Current => current?.State;
+    /// <summary>Whether this thread is in the setup of options, and other options must come from the same values as those.</summary>
+    /// <remarks>
+    /// A dry run would miss a rule between two types of options, or leave its values in the cache. And in a reload,
+    /// Microsoft.Extensions.Options 10 empties the caches one after the other, so derived options would miss it.
+    /// </remarks>
+    public bool BypassesCaches => pinned is { } pin && pin.Owner == this && (pin.ReadPaths is not null || reloading is not null);
 
-    /// <summary>Whether the calling thread is within <see cref="Bind"/>.</summary>
-    public bool IsBinding => pinned?.Owner == this;
+    /// <summary>Lets this thread see the published values again, for something that is kept.</summary>
+    public static PinScope Unpin() => new(pin: null);
 
     public IConfigurationProvider Build(IConfigurationBuilder builder)
     {
@@ -28,80 +36,56 @@ internal sealed class SettingsProvider(string[] sections) : ConfigurationProvide
         return this;
     }
 
-    /// <summary>Returns the part of a state that this process takes.</summary>
-    public SettingsState Select(SettingsState state) => state.Select(sections);
+    /// <summary>Returns the settings that this process takes.</summary>
+    public SettingValues Select(SettingValues all)
+    {
+        if (sections is []) return all;
+
+        // A section is also replaced if one above it is.
+        var marks =
+            from section in sections
+            let above = SettingsKeys.GetPath(section).Select(path => all.GetValueOrDefault(SettingsKeys.CreateReplaceMark(path)))
+            select new Setting(SettingsKeys.CreateReplaceMark(section), above.FirstOrDefault(mark => mark is not null));
+        var others = all.Keys.Where(key => !sections.Any(section => SettingsKeys.IsInSection(key, section)));
+        return SettingsState.Overwrite(all.RemoveRange(others), marks);
+    }
 
     /// <summary>Replaces all values, and runs the listeners of the configuration if one has changed. One call at a time.</summary>
     /// <exception cref="AggregateException">A listener has thrown. The others have run.</exception>
     /// <remarks>A reload creates all options again. Polly 8.9.1 then closes its open circuits, so none may be needless.</remarks>
-    public void Publish(SettingsState state)
+    public void Publish(DryRun accepted)
     {
-        var (before, own) = (Current ?? SettingsState.Empty, Select(state));
-        var view = new View(own.Values);
-        current = new(own, view);
+        if (SettingsState.FindChangedKeys(current.All, accepted.Values) is []) return;
+
+        current = new(accepted.Values);
 
         // Microsoft.FeatureManagement 4.8.0 reads this property instead of calling TryGet, if it merges the flags of several sources.
-        Data = view.Values.ToDictionary(pair => pair.Key, string? (pair) => pair.Value, SettingsKeys.Comparer);
-        if (SettingsState.FindChangedKeys(before.Values, own.Values) is not []) OnReload();
+        Data = current.Values.ToDictionary(pair => pair.Key, string? (pair) => pair.Value, SettingsKeys.Comparer);
+        reloading = accepted;
+        try
+        {
+            OnReload();
+        }
+        finally
+        {
+            reloading = null;
+        }
     }
 
-    /// <summary>Creates options while this thread sees these values, and no others.</summary>
+    /// <summary>Returns what stands in for options whose setup fails during <see cref="Publish"/>; otherwise null.</summary>
+    /// <param name="latest">Their instance so far. It is still right if the dry run has failed, because they read no changed key.</param>
+    public object? FindFallback(OptionsId options, object? latest) =>
+        reloading?.Bindings.FirstOrDefault(binding => binding.Id == options) is { AreAllPathsKnown: true } tried
+            ? tried.Instance ?? latest
+            : null;
+
+    /// <summary>Lets this thread keep the values that it sees now.</summary>
     /// <remarks>A binder reads one key at a time, so a change in between would give it a mix of old and new values.</remarks>
-    public Binding Bind(SettingValues values, Func<object> create)
-    {
-        var view = current is { } latest && latest.State.Values == values ? latest.View : new(values);
-        var outer = pinned;
-        var pin = pinned = new(this, view, ReadSections: new(SettingsKeys.Comparer));
-        try
-        {
-            return new(create(), Failure: null, pin.ReadSections);
-        }
-        catch (Exception failure)
-        {
-            return new(Options: null, failure, pin.ReadSections);
-        }
-        finally
-        {
-            pinned = outer;
-        }
-    }
+    public PinScope PinCurrentValues() => new(pinned?.Owner == this ? pinned : new(this, current, ReadPaths: null));
 
-    /// <summary>Creates something that is kept, and so must not see the values of a validation that this thread is running.</summary>
-    public static T RunOutsideBinding<T>(Func<T> create)
-    {
-        var outer = pinned;
-        pinned = null;
-        try
-        {
-            return create();
-        }
-        finally
-        {
-            pinned = outer;
-        }
-    }
-
-    /// <summary>Goes back in the history until the options accept the values. At last it tries them without any.</summary>
-    /// <param name="readSections">What the binding of the current values has read.</param>
-    /// <returns>Also the values that have ended their validity. Null if they accept none.</returns>
-    /// <remarks>It depends only on the state, so a process that starts later finds the same values as one that was running.</remarks>
-    public (object Options, SettingValues Valid, SettingValues Invalid)? BindLastValid(
-        SettingsState state, IEnumerable<string> readSections, Func<object> create)
-    {
-        var (read, invalid) = (readSections.ToHashSet(SettingsKeys.Comparer), state.Values);
-        var earlier = state.WalkBack().TakeWhile(step => step.Change.Number > state.CloneRevision)
-            .Where(step => read.Any(step.Change.Touches)).Select(step => step.Before);
-        foreach (var values in state.Values.IsEmpty ? earlier : earlier.Append(SettingsState.Empty.Values))
-        {
-            var binding = Bind(values, create);
-            if (binding.Options is { } options) return (options, values, invalid);
-
-            read.UnionWith(binding.ReadSections);
-            invalid = values;
-        }
-
-        return null;
-    }
+    /// <summary>Lets this thread see other values.</summary>
+    /// <param name="readPaths">Gets the keys and sections that the thread reads.</param>
+    public PinScope PinForDryRun(SettingValues values, ISet<string> readPaths) => new(new(this, new(values), readPaths));
 
     /// <remarks>A source cannot remove the key of an earlier one. It can only give it the value null.</remarks>
     public override bool TryGet(string key, out string? value)
@@ -127,25 +111,36 @@ internal sealed class SettingsProvider(string[] sections) : ConfigurationProvide
     /// <param name="path">Null for the root. A binder then reads each section that it needs by its name.</param>
     private View Read(string? path)
     {
-        if (pinned is not { } pin || pin.Owner != this) return current?.View ?? View.Empty;
+        if (pinned is not { } pin || pin.Owner != this) return current;
 
-        if (path is not null) pin.ReadSections.Add(SettingsKeys.GetTopSection(path));
+        if (path is not null) pin.ReadPaths?.Add(path);
         return pin.View;
     }
 
     private bool IsInEarlierSource(string key) =>
         root?.Providers.TakeWhile(source => source != this).Any(source => source.TryGet(key, out _)) ?? true;
 
-    private sealed record Publication(SettingsState State, View View);
+    /// <summary>Ends a pin, on the thread that has begun it.</summary>
+    public readonly ref struct PinScope
+    {
+        private readonly Pin? outer;
 
-    private sealed record Pin(SettingsProvider Owner, View View, System.Collections.Generic.HashSet<string> ReadSections);
+        public PinScope(Pin? pin) => (outer, pinned) = (pinned, pin);
+
+        public void Dispose() => pinned = outer;
+    }
+
+    /// <param name="ReadPaths">Null outside a dry run.</param>
+    public sealed record Pin(SettingsProvider Owner, View View, ISet<string>? ReadPaths);
 
     /// <summary>Separates the marks of replaced sections from the values.</summary>
-    private sealed class View(SettingValues all)
+    public sealed class View(SettingValues all)
     {
         public static readonly View Empty = new(SettingsState.Empty.Values);
 
         private readonly string[] replaced = [.. all.Keys.Select(SettingsKeys.FindReplacedSection).OfType<string>()];
+
+        public SettingValues All { get; } = all;
 
         public SettingValues Values { get; } = all.RemoveRange(all.Keys.Where(key => SettingsKeys.FindReplacedSection(key) is not null));
 
@@ -164,7 +159,3 @@ internal sealed class SettingsProvider(string[] sections) : ConfigurationProvide
             replaced.Any(section => key.Length > section.Length && SettingsKeys.IsInSection(key, section));
     }
 }
-
-/// <summary>The result of one attempt to create options. It has either the options or the failure.</summary>
-/// <param name="ReadSections">The top sections of the configuration that it has read.</param>
-internal sealed record Binding(object? Options, Exception? Failure, IReadOnlySet<string> ReadSections);

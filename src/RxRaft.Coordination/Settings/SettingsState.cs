@@ -11,18 +11,17 @@ internal sealed record SettingsState(long Revision, SettingValues Values)
 {
     public static readonly SettingsState Empty = new(0, ImmutableSortedDictionary.Create<string, string>(SettingsKeys.Comparer));
 
-    /// <summary>The latest changes, oldest first. Within one top section, no change is missing after one that is kept.</summary>
+    /// <summary>The latest changes, oldest first. For each key, no change is missing after one that is kept.</summary>
     public ImmutableList<SettingsRevision> History { get; init; } = [];
-
-    public ImmutableList<SettingsRejection> Rejections { get; init; } = [];
-
-    /// <summary>The revision with which a clone for tests has begun; otherwise 0. Options never fall back to earlier values.</summary>
-    public long CloneRevision { get; init; }
 
     /// <summary>Returns the keys whose values differ, in their order.</summary>
     public static List<string> FindChangedKeys(SettingValues before, SettingValues after) =>
         [.. before.Keys.Union(after.Keys, SettingsKeys.Comparer)
             .Where(key => before.GetValueOrDefault(key) != after.GetValueOrDefault(key)).Order(SettingsKeys.Comparer)];
+
+    /// <summary>Returns those keys with their later values.</summary>
+    public static List<Setting> FindChanges(SettingValues before, SettingValues after) =>
+        FindChangedKeys(before, after).ConvertAll(key => new Setting(key, after.GetValueOrDefault(key)));
 
     /// <summary>Gives exactly these keys these values. Null removes one.</summary>
     public static SettingValues Overwrite(SettingValues values, IEnumerable<Setting> settings) =>
@@ -40,30 +39,21 @@ internal sealed record SettingsState(long Revision, SettingValues Values)
         }
     }
 
-    /// <summary>Returns the values and the history of some sections; of all if none is named.</summary>
-    public SettingsState Select(string[] sections)
+    /// <summary>Returns the changes that processes have rejected, unless a change that none has rejected has followed for a key.</summary>
+    public ImmutableList<ChangeGroup> FindRejectedChanges()
     {
-        var values = Values.WithComparers(SettingsKeys.Comparer);       // the result of a query has lost it
-        if (sections is []) return this with { Values = values };
+        if (History.TrueForAll(change => change.Rejections.IsEmpty)) return [];
 
-        var history = (this with { Values = values }).WalkBack().Reverse().Select(step => step.Change with
+        return WalkBack().Reverse().Aggregate(ImmutableList<ChangeGroup>.Empty, (groups, step) =>
         {
-            Replaced = [.. step.Change.Replaced.Where(old => IsSelected(old.Key)), .. FindChangedMarks(step.Before, step.After)],
+            var writes = step.Change.Replaced.ConvertAll(old => old with { Value = step.After.GetValueOrDefault(old.Key) });
+            var (others, joined) = ChangeGroup.Join(groups, step.Change.Number, writes);
+            return step.Change.Rejections.IsEmpty ? others : others.Add(joined);
         });
-        var own = values.RemoveRange(values.Keys.Where(key => !IsSelected(key)));
-        return this with { Values = Overwrite(own, GetMarks(values)), History = [.. history] };
-
-        bool IsSelected(string key) => sections.Any(section => SettingsKeys.IsInSection(key, section))
-            && !sections.Contains(SettingsKeys.FindReplacedSection(key), SettingsKeys.Comparer);
-
-        IEnumerable<Setting> FindChangedMarks(SettingValues before, SettingValues after) => GetMarks(before).Except(GetMarks(after));
-
-        // A section is also replaced if one above it is.
-        IEnumerable<Setting> GetMarks(SettingValues all) =>
-            from section in sections
-            let marks = SettingsKeys.GetPath(section).Select(path => all.GetValueOrDefault(SettingsKeys.CreateReplaceMark(path)))
-            select new Setting(SettingsKeys.CreateReplaceMark(section), marks.FirstOrDefault(mark => mark is not null));
     }
+
+    /// <summary>Returns the revisions of <see cref="FindRejectedChanges"/>.</summary>
+    public IReadOnlySet<long> FindRejectedRevisions() => FindRejectedChanges().SelectMany(group => group.Revisions).ToHashSet();
 }
 
 /// <summary>A change in the history.</summary>
@@ -71,21 +61,24 @@ internal sealed record SettingsState(long Revision, SettingValues Values)
 /// <param name="Replaced">Each key that it has changed, with the value before.</param>
 internal sealed record SettingsRevision(long Number, DateTimeOffset Date, string Author, ImmutableList<Setting> Replaced)
 {
-    /// <summary>Whether the keys of some of its sections were forgotten.</summary>
-    public bool IsPartial { get; init; }
+    /// <summary>The first processes that have reported that they do not use it.</summary>
+    public ImmutableList<SettingsRejection> Rejections { get; init; } = [];
+
+    /// <summary>Also counts the reports that were withdrawn.</summary>
+    public int ReportCount { get; init; }
 
     public IEnumerable<string> GetTopSections() =>
         Replaced.Select(old => SettingsKeys.GetTopSection(old.Key)).Distinct(SettingsKeys.Comparer);
-
-    public bool Touches(string section) => Replaced.Exists(old => SettingsKeys.IsInSection(old.Key, section));
 }
 
-/// <summary>A setting that is invalid for some options. It is forgotten at the next change of its top section.</summary>
-/// <param name="Processes">The first ones that have reported it.</param>
-internal sealed record SettingsRejection(string Options, string Key, ImmutableList<string> Processes);
+/// <summary>The report of a process whose options reject a change.</summary>
+/// <param name="Key">The most likely cause.</param>
+internal sealed record SettingsRejection(string Process, string Options, string Key);
 
 /// <summary>A change as operators see it.</summary>
-internal sealed record SettingsHistoryEntry(long Revision, DateTimeOffset Date, string Author, IReadOnlyList<ChangedSetting> Changes);
+/// <param name="Rejections">Empty once the change is corrected.</param>
+internal sealed record SettingsHistoryEntry(
+    long Revision, DateTimeOffset Date, string Author, IReadOnlyList<ChangedSetting> Changes, IReadOnlyList<SettingsRejection> Rejections);
 
 /// <summary>One key of a change. Null means that it did not exist.</summary>
 internal sealed record ChangedSetting(string Key, string? Before, string? After);

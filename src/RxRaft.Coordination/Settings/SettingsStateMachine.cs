@@ -15,28 +15,21 @@ internal sealed class SettingsStateMachine()
     /// <summary>Limits the time that one change takes in <c>Apply</c>, and in the binders of all processes.</summary>
     public const int MaxKeys = 4_096;
 
-    public const int MaxRevisions = 100, MaxRejections = 20, MaxProcessesPerRejection = 5;
+    public const int MaxRevisions = 100, MaxRejectionsPerChange = 3;
+
+    /// <summary>A client that may only read can report and withdraw. This limits how much it can write to the log that way.</summary>
+    private const int MaxReportsPerChange = 30;
 
     /// <summary>What the JSON of a key in the history needs beyond its text, in escaped characters.</summary>
     private const int OverheadPerKey = 5;
-
-    /// <summary>A section with a mistake loses its history only when it takes this many times the room of any other.</summary>
-    private const int RejectedSectionFactor = 20;
 
     public static readonly SettingsStateMachine Instance = new();
 
     public override SettingsState InitialState => SettingsState.Empty;
 
-    /// <summary>Whether a report would change the state. Each change of it goes to all processes.</summary>
-    public static bool IsNew(SettingsState state, SettingsCommand.Reject report)
-    {
-        var section = SettingsKeys.GetTopSection(report.Key);
-        if (state.History.Exists(change => change.Number > report.Revision && change.Touches(section))) return false;
-
-        return FindRejection(state, report) is { Processes: var known }
-            ? known.Count < MaxProcessesPerRejection && !known.Contains(ForeignNames.Clean(report.Process))
-            : state.Rejections.Count < MaxRejections;
-    }
+    /// <summary>Whether a change can get the report of a further process.</summary>
+    public static bool HasRoomForReport(SettingsRevision change) =>
+        change.Rejections.Count < MaxRejectionsPerChange && change.ReportCount < MaxReportsPerChange;
 
     public override (SettingsState State, SettingsResult Result) Apply(SettingsState state, SettingsCommand command, ApplyContext context)
     {
@@ -44,7 +37,8 @@ internal sealed class SettingsStateMachine()
         {
             SettingsCommand.Change change => Change(state, change, context),
             SettingsCommand.Undo undo => Undo(state, undo, context),
-            SettingsCommand.Reject report => Reject(state, report),
+            SettingsCommand.Reject reject => Reject(state, reject),
+            SettingsCommand.Withdraw withdraw => Withdraw(state, withdraw),
             _ => throw Unreachable.Case(command),
         };
     }
@@ -55,8 +49,9 @@ internal sealed class SettingsStateMachine()
     {
         if (!isClone) return state;
 
-        var (emptied, _) = Commit(state, state.Values.Clear(), author: "restore as a clone", state.Revision, context);
-        return emptied with { CloneRevision = emptied.Revision };
+        // A starting process would skip a rejected removal, and so get a value of the original.
+        var unreported = state with { History = state.History.ConvertAll(change => change with { Rejections = [] }) };
+        return Commit(unreported, state.Values.Clear(), author: "restore as a clone", state.Revision, context).State;
     }
 
     private static (SettingsState, SettingsResult) Change(SettingsState state, SettingsCommand.Change change, ApplyContext context)
@@ -89,7 +84,6 @@ internal sealed class SettingsStateMachine()
     {
         var (change, before, after) = state.WalkBack().FirstOrDefault(step => step.Change.Number == undo.Revision);
         if (change is null) return Refuse($"The history has no revision {undo.Revision}: name one that it shows");
-        if (change.IsPartial) return Refuse($"The history has only a part of revision {undo.Revision}: set its keys instead");
         if (FindLaterChange(change, before, after, state.Values) is { } later)
             return Refuse($"'{later}' was changed again after revision {undo.Revision}: undo that change first, or set the key");
 
@@ -111,7 +105,7 @@ internal sealed class SettingsStateMachine()
             new[] { before, after, current }.Any(values => values.ContainsKey(SettingsKeys.CreateReplaceMark(section)));
     }
 
-    private static (SettingsState, SettingsResult) Commit(
+    private static (SettingsState State, SettingsResult Result) Commit(
         SettingsState state, SettingValues values, string author, long checkedRevision, ApplyContext context)
     {
         if (values.Count > MaxKeys)
@@ -132,64 +126,44 @@ internal sealed class SettingsStateMachine()
         if (state.History.Exists(other => other.Number > checkedRevision && sections.Overlaps(other.GetTopSections())))
             return (state, new(SettingsOutcome.Outdated));
 
-        var rejected = state.Rejections.ConvertAll(rejection => SettingsKeys.GetTopSection(rejection.Key));
-        var changed = state with
-        {
-            Revision = change.Number,
-            Values = values,
-            History = Shorten(state.History, room: MaxHistoryLength - Measure(change), rejected).Add(change),
-            Rejections = state.Rejections.RemoveAll(rejection => sections.Contains(SettingsKeys.GetTopSection(rejection.Key))),
-        };
-        return (changed, new(SettingsOutcome.Applied));
+        var history = Shorten(state, room: MaxHistoryLength - Measure(change)).Add(change);
+        return (state with { Revision = change.Number, Values = values, History = history }, new(SettingsOutcome.Applied));
     }
 
-    /// <summary>Makes room for a change. The largest section loses its oldest one, so a busy section does not erase the others.</summary>
-    /// <param name="rejected">The top sections with a mistake. Their history has the last valid values of some options.</param>
-    private static ImmutableList<SettingsRevision> Shorten(ImmutableList<SettingsRevision> history, int room, IEnumerable<string> rejected)
+    /// <summary>Forgets the oldest changes to make room for one. Rejected ones go last, because starting processes skip them.</summary>
+    private static ImmutableList<SettingsRevision> Shorten(SettingsState state, int room)
     {
+        var (history, rejected) = (state.History, state.FindRejectedRevisions());
         while (history.Count >= MaxRevisions || (!history.IsEmpty && history.Sum(Measure) > room))
-        {
-            Func<SettingsRevision, int> getWeight = history.Count >= MaxRevisions ? _ => 1 : Measure;
-            var largest = history.Select(change => (Change: change, Weight: getWeight(change)))
-                .SelectMany(entry => entry.Change.GetTopSections(), (entry, section) => (Section: section, entry.Weight))
-                .GroupBy(entry => entry.Section, SettingsKeys.Comparer)
-                .MaxBy(section => section.Sum(entry => entry.Weight) * (IsRejected(section.Key) ? 1 : RejectedSectionFactor))!.Key;
-            var kept = rejected.Except([largest], SettingsKeys.Comparer).ToList();
-            history = Forget(history, history.FindIndex(change => change.Touches(largest)), kept);
-        }
-
+            history = history.RemoveAt(Math.Max(0, history.FindIndex(change => !rejected.Contains(change.Number))));
         return history;
-
-        bool IsRejected(string section) => rejected.Contains(section, SettingsKeys.Comparer);
-    }
-
-    /// <summary>Forgets a change, except in the kept sections. If its other sections have older changes, one of those goes first.</summary>
-    private static ImmutableList<SettingsRevision> Forget(ImmutableList<SettingsRevision> history, int index, List<string> kept)
-    {
-        var change = history[index];
-        var sections = change.GetTopSections().Except(kept, SettingsKeys.Comparer).ToHashSet(SettingsKeys.Comparer);
-        var first = history.FindIndex(other => sections.Overlaps(other.GetTopSections()));
-        if (first < index) return Forget(history, first, kept);
-
-        var rest = change.Replaced.RemoveAll(old => sections.Contains(SettingsKeys.GetTopSection(old.Key)));
-        return rest.IsEmpty ? history.RemoveAt(index) : history.SetItem(index, change with { Replaced = rest, IsPartial = true });
     }
 
     private static int Measure(SettingsRevision change) =>
         change.Replaced.Sum(old => OverheadPerKey + old.Key.Length + (old.Value?.Length ?? 0));
 
-    private static (SettingsState, SettingsResult) Reject(SettingsState state, SettingsCommand.Reject report)
+    private static (SettingsState, SettingsResult) Reject(SettingsState state, SettingsCommand.Reject reject)
     {
-        if (SettingsKeys.FindProblem(new(report.Key, Value: null)) is { } problem) return (state, new(SettingsOutcome.Invalid, problem));
-        if (!IsNew(state, report)) return (state, new(SettingsOutcome.Applied));
+        var (process, options, key) = reject.Report;
+        if (SettingsKeys.FindProblem(new(key, Value: null)) is { } problem) return (state, new(SettingsOutcome.Invalid, problem));
 
-        var known = FindRejection(state, report);
-        var others = known is null ? state.Rejections : state.Rejections.Remove(known);
-        var rejection = known ?? new(ForeignNames.Clean(report.Options), report.Key, Processes: []);
-        var extended = rejection with { Processes = rejection.Processes.Add(ForeignNames.Clean(report.Process)) };
-        return (state with { Rejections = others.Add(extended) }, new(SettingsOutcome.Applied));
+        var report = new SettingsRejection(ForeignNames.Clean(process), ForeignNames.Clean(options), key);
+        return Update(state, reject.Revisions, change =>
+            HasRoomForReport(change) && !change.Rejections.Exists(known => known.Process == report.Process)
+                ? change with { Rejections = change.Rejections.Add(report), ReportCount = change.ReportCount + 1 }
+                : change);
     }
 
-    private static SettingsRejection? FindRejection(SettingsState state, SettingsCommand.Reject report) => state.Rejections.Find(known =>
-        known.Options == ForeignNames.Clean(report.Options) && SettingsKeys.Comparer.Equals(known.Key, report.Key));
+    private static (SettingsState, SettingsResult) Withdraw(SettingsState state, SettingsCommand.Withdraw withdraw) =>
+        Update(state, withdraw.Revisions, change =>
+            change with { Rejections = change.Rejections.RemoveAll(report => report.Process == ForeignNames.Clean(withdraw.Process)) });
+
+    /// <returns>The same state if no change differs.</returns>
+    private static (SettingsState, SettingsResult) Update(
+        SettingsState state, ImmutableList<long> revisions, Func<SettingsRevision, SettingsRevision> update)
+    {
+        var wanted = revisions.ToHashSet();
+        var history = state.History.ConvertAll(change => wanted.Contains(change.Number) ? update(change) : change);
+        return (history.SequenceEqual(state.History) ? state : state with { History = history }, new(SettingsOutcome.Applied));
+    }
 }

@@ -8,6 +8,9 @@ internal static class SettingsCommands
 {
     private const int MaxShownLength = 60;
 
+    /// <summary>Enough for a connected process to get a change, try it, and report.</summary>
+    private static readonly TimeSpan ReportTime = TimeSpan.FromSeconds(2);
+
     public static Command Create() =>
         new("settings", "Read or change the replicated settings.") { CreateGet(), CreateSet(), CreateHistory(), CreateUndo() };
 
@@ -20,8 +23,7 @@ internal static class SettingsCommands
                 using var client = input.Connect();
                 var all = await client.ReadAsync<Dictionary<string, string>>("settings", cancellationToken);
                 var wanted = input.GetValue(key);
-                var found = all.Where(pair => wanted is null || $"{pair.Key}:".StartsWith($"{wanted}:", StringComparison.OrdinalIgnoreCase))
-                    .ToDictionary();
+                var found = all.Where(pair => wanted is null || IsInSection(pair.Key, wanted)).ToDictionary();
                 if (wanted is not null && found.Count == 0) throw new ToolException(ExitCode.Refused, $"There is no setting '{wanted}'");
 
                 var isOneKey = found.Count == 1 && found.Keys.Single().Length == wanted?.Length;
@@ -41,7 +43,8 @@ internal static class SettingsCommands
         };
         var expected = new Option<string[]>("--if") { HelpName = "key=value", Description = "Only if the key has this value." };
         var missing = new Option<string[]>("--if-missing") { HelpName = "key", Description = "Only if the key does not exist." };
-        return new Command("set", "Change settings, all in one change.") { pairs, removed, replaced, expected, missing }
+        var noWait = CreateNoWait();
+        return new Command("set", "Change settings, all in one change.") { pairs, removed, replaced, expected, missing, noWait }
             .WithConnectionOptions().WithAction(async (input, output, cancellationToken) =>
             {
                 var writes = Parse(input.GetValue(pairs), input.GetValue(removed));
@@ -53,6 +56,7 @@ internal static class SettingsCommands
                 using var client = input.Connect();
                 var request = new { Set = writes, If = conditions, Replace = sections };
                 await client.ChangeAsync(HttpMethod.Patch, "settings", request, cancellationToken);
+                if (!input.GetValue(noWait)) await RequireAcceptedAsync(client, keys, cancellationToken);
                 output.Print(new { Changed = keys }, $"Changed {string.Join(", ", keys)}.");
                 return ExitCode.Success;
             });
@@ -77,7 +81,8 @@ internal static class SettingsCommands
             Description = "From rxraft settings history. By default the latest change.",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        return new Command("undo", "Give the keys of one change their earlier values. That is a new change.") { revision }
+        var noWait = CreateNoWait();
+        return new Command("undo", "Give the keys of one change their earlier values. That is a new change.") { revision, noWait }
             .WithConnectionOptions().WithAction(async (input, output, cancellationToken) =>
             {
                 using var client = input.Connect();
@@ -89,11 +94,33 @@ internal static class SettingsCommands
                     ?? throw new ToolException(ExitCode.Refused, $"The history has no revision {wanted}: see rxraft settings history");
 
                 await client.ChangeAsync(HttpMethod.Put, $"settings/undo/{undone.Revision}", body: null, cancellationToken);
+                if (!input.GetValue(noWait))
+                    await RequireAcceptedAsync(client, [.. undone.Changes.Select(change => change.Key)], cancellationToken);
                 var lines = undone.Changes.Select(change => $"  {change.Key}: {Show(change.After)} -> {Show(change.Before)}");
                 output.Print(undone, [$"Undid revision {undone.Revision} by {undone.Author}:", .. lines]);
                 return ExitCode.Success;
             });
     }
+
+    private static Option<bool> CreateNoWait() =>
+        new("--no-wait") { Description = "Do not wait 2 s for processes that reject the change." };
+
+    /// <param name="keys">Those of the change, or their sections.</param>
+    private static async Task RequireAcceptedAsync(ClusterClient client, string[] keys, CancellationToken cancellationToken)
+    {
+        await Task.Delay(ReportTime, TimeProvider.System, cancellationToken);
+        var history = await client.ReadAsync<Entry[]>("settings/history", cancellationToken);
+        var rejected = Array.Find(history, entry => entry.Rejections is not [] && entry.Changes.Any(IsChanged));
+        if (rejected is null) return;
+
+        var reports = rejected.Rejections.Select(report => $"'{report.Key}' is invalid for {report.Options} at {report.Process}");
+        throw new ToolException(ExitCode.Degraded, "The change is stored, but some processes reject it and keep their values: "
+            + $"{Output.ToOneLine(string.Join("; ", reports))}. Correct the value, or run: rxraft settings undo {rejected.Revision}");
+
+        bool IsChanged(Change change) => keys.Any(key => IsInSection(change.Key, key));
+    }
+
+    private static bool IsInSection(string key, string section) => $"{key}:".StartsWith($"{section}:", StringComparison.OrdinalIgnoreCase);
 
     private static string Show(string? value) => value switch
     {
@@ -122,7 +149,9 @@ internal static class SettingsCommands
         }
     }
 
-    private sealed record Entry(long Revision, DateTimeOffset Date, string Author, Change[] Changes);
+    private sealed record Entry(long Revision, DateTimeOffset Date, string Author, Change[] Changes, Rejection[] Rejections);
+
+    private sealed record Rejection(string Process, string Options, string Key);
 
     private sealed record Change(string Key, string? Before, string? After);
 }

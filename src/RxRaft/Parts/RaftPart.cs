@@ -70,6 +70,9 @@ public sealed class RaftPart<TState, TCommand, TResult> : RaftPart
     /// <summary>Null if a client that may change the part may send every command.</summary>
     internal CommandAdmission<TCommand>? Admit { get; init; }
 
+    /// <summary>Null if the part takes no calls.</summary>
+    internal PartCall<TState>? Answer { get; init; }
+
     internal override PartSupport Support => new(Name, StateMachine.MinFeatureLevel, StateMachine.MaxFeatureLevel);
 
     internal override T Accept<T>(IPartVisitor<T> visitor) => visitor.Visit(this);
@@ -77,6 +80,12 @@ public sealed class RaftPart<TState, TCommand, TResult> : RaftPart
 
 /// <summary>Refuses the command of a remote client, or returns it as it enters the log. Runs at the node that receives it.</summary>
 internal delegate Either<RequestOutcome.Rejected, TCommand> CommandAdmission<TCommand>(TCommand command, ClientAccess client);
+
+/// <summary>Answers a remote client that may read the part. Unlike a query, it may have effects, and check further permissions.</summary>
+/// <param name="state">As recent as that of a linearizable read.</param>
+/// <remarks>It runs on a worker, one call of a connection at a time. The client may repeat a call.</remarks>
+internal delegate Either<RequestOutcome.Rejected, byte[]> PartCall<in TState>(
+    TState state, ReadOnlyMemory<byte> request, ClientAccess client);
 
 /// <summary>A function that needs the types of a part.</summary>
 internal interface IPartVisitor<out T>

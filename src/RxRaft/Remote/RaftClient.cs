@@ -222,6 +222,11 @@ public sealed class RaftClient<TState, TCommand, TResult> : IRaftClient<TState, 
         return attempt.Task;
     }
 
+    /// <summary>Sends a command to the <see cref="PartCall{TState}"/> of a node, instead of the log. It is repeated like a read.</summary>
+    internal Task<ReadOnlyMemory<byte>> CallAsync(TCommand command, CancellationToken cancellationToken) => sender.ReadAsync(
+        new() { Call = stateMachine.CommandSerializer.ToByteString(command, nameof(command)) },
+        static reply => reply.Value.Value_.Memory, cancellationToken);
+
     private static Wire.Query Encode<TArgument, T>(RaftQuery<TState, TArgument, T> query, TArgument argument)
     {
         ArgumentNullException.ThrowIfNull(query);

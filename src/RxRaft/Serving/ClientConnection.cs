@@ -127,7 +127,7 @@ internal sealed class ClientConnection : IDisposable
         else if (request.Read is { } query) AddRead(scope, In(readReplies), query);
         else if (request.HasRenew) RenewOnWorker(scope, request, cost);
         else if (request is not { Observe: null, Subscribe: null }) subscriptions.Add(scope, request, In(replies));
-        else CloseOnFailure(AnswerAsync(scope, request, In(request.ReadStale is null ? replies : readReplies)));
+        else CloseOnFailure(AnswerAsync(scope, request, In(request is { ReadStale: null, HasCall: false } ? replies : readReplies)));
 
         ReplyTarget In(MessageLane<QueuedReply> lane) => new(lane, request.Id, cost);
     }
@@ -145,7 +145,7 @@ internal sealed class ClientConnection : IDisposable
             return null;
         }
 
-        var isWrite = request is { Read: null, ReadStale: null, Observe: null, Subscribe: null };
+        var isWrite = request is { Read: null, ReadStale: null, Observe: null, Subscribe: null, HasCall: false };
         if (access.Check(name, isWrite) is { } refusal)
         {
             target.Reject(refusal);

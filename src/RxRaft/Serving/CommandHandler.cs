@@ -1,4 +1,3 @@
-using System.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 using RxRaft.Wire;
@@ -10,8 +9,7 @@ namespace RxRaft;
 internal sealed class CommandHandler<TState, TCommand, TResult>(
     RaftNode<TState, TCommand, TResult> node, ServedMachine<TState, TCommand, TResult> machine)
 {
-    private readonly CommandAdmission<TCommand>? admit =
-        (node.Runtime.Options.Parts.FirstOrDefault(part => part.Name == node.Part) as RaftPart<TState, TCommand, TResult>)?.Admit;
+    private readonly CommandAdmission<TCommand>? admit = machine.Definition?.Admit;
 
     /// <summary>One delegate for all commands.</summary>
     private Func<RequestOutcome<TResult>, Reply> CreateReply =>

@@ -18,6 +18,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
     private readonly ServedMachine<TState, TCommand, TResult> machine;
     private readonly CommandHandler<TState, TCommand, TResult> commands;
     private readonly QueryHandler<TState, TCommand, TResult> queries;
+    private readonly PartCall<TState>? answerCall;
 
     public RequestHandler(
         RaftNode<TState, TCommand, TResult> node, TcpTransportOptions options, Func<IReadOnlyDictionary<NodeId, string>> getAddresses,
@@ -27,6 +28,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         machine = new(node, options.MaxFrameBytes);
         commands = new(node, machine);
         queries = new(node, machine);
+        answerCall = machine.Definition?.Answer;
 
         // The subscription ends with the node. It begins on demand, because the connections use only one of the handlers for it.
         StatusChanges = node.Runtime.Observers.States
@@ -71,6 +73,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
             Request.KindOneofCase.ClaimStream => commands.ClaimStreamAsync(request.ClaimStream, cancellationToken),
             Request.KindOneofCase.ReadStale => Task.FromResult(queries.ReadStale(request.ReadStale, scope.Client)),
             Request.KindOneofCase.Renew => RenewAsync(request.Renew, scope.Access, cancellationToken),
+            Request.KindOneofCase.Call when answerCall is not null => CallAsync(request.Call, scope.Access, cancellationToken),
             _ => Task.FromResult(() => Rejections.CreateReply(
                 RejectionCause.InvalidRequest, $"{node.Id} does not know this kind of request: update RxRaft there")),
         };
@@ -103,6 +106,25 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
 
     private static bool IsReady(NodeState state) =>
         !state.IsShuttingDown && !state.IsServicePaused && !state.HasAlarm(AlarmKind.ApplyStopped);
+
+    private async Task<Func<Reply>> CallAsync(ByteString request, ClientAccess client, CancellationToken cancellationToken)
+    {
+        var read = await machine.TryReadAsync(cancellationToken).ContinueInline();
+        return () => read.HasResult ? AnswerCall(request, client) : machine.CreateFailure(read);
+    }
+
+    private Reply AnswerCall(ByteString request, ClientAccess client)
+    {
+        try
+        {
+            return answerCall!(node.LatestState.State, request.Memory, client)
+                .Match(answer => machine.CreateValue(LogIndex.Zero, UnsafeByteOperations.UnsafeWrap(answer)), Rejections.ToReply);
+        }
+        catch (Exception failure)
+        {
+            return Rejections.CreateReply(RejectionCause.InvalidRequest, $"{node.Id} cannot answer the call: {failure.GetType().Name}");
+        }
+    }
 
     private async Task<Func<Reply>> RenewAsync(ByteString request, ClientAccess client, CancellationToken cancellationToken)
     {

@@ -1,3 +1,4 @@
+using System.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 using Google.Protobuf;
@@ -10,6 +11,10 @@ namespace RxRaft;
 internal sealed class ServedMachine<TState, TCommand, TResult>(RaftNode<TState, TCommand, TResult> node, int maxFrameBytes)
 {
     public int MaxFrameBytes => maxFrameBytes;
+
+    /// <summary>Null for the main state machine.</summary>
+    public RaftPart<TState, TCommand, TResult>? Definition =>
+        node.Runtime.Options.Parts.FirstOrDefault(part => part.Name == node.Part) as RaftPart<TState, TCommand, TResult>;
 
     public ClientRequests Requests => node.Runtime.Clients.Internal;
 

@@ -2,9 +2,7 @@ using System.Collections.Generic;
 using System.Linq;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
-using RxRaft.Testing;
 
 namespace RxRaft.Hosting;
 
@@ -28,6 +26,7 @@ public sealed class InvalidSettingTests : IDisposable
         var failure = Assert.Throws<ArgumentException>(() => Cluster.Change(new SettingsChange().Set(MaxItems, Typo), admin));
 
         Assert.Contains($"'{MaxItems}' would be invalid for OrderLimits", failure.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain(Typo, failure.Message, StringComparison.Ordinal);     // only the node's log has the text of the exception
         Assert.Empty(Cluster.State.Values);
     }
 
@@ -42,6 +41,19 @@ public sealed class InvalidSettingTests : IDisposable
     }
 
     [Fact]
+    public void Required_values_can_be_set_one_at_a_time()
+    {
+        cluster = new(services => services.AddOptions<OrderLimits>().BindConfiguration("Limits")
+            .Validate(limits => limits is { MaxItems: > 5, MaxPrice: > 50 }));
+
+        Cluster.Set(MaxItems, "10");
+        Cluster.Set("Limits:MaxPrice", "99");
+
+        var leader = Cluster.Nodes.Leader;
+        Assert.Equal((10, HealthStatus.Healthy), (Cluster.Read<OrderLimits>(leader).MaxItems, Cluster.GetHealth(leader).Status));
+    }
+
+    [Fact]
     public void Removal_of_a_required_value_is_refused()
     {
         cluster = new(services => services.AddOptions<OrderLimits>().BindConfiguration("Limits").Validate(limits => limits.MaxItems > 5));
@@ -50,80 +62,6 @@ public sealed class InvalidSettingTests : IDisposable
         var failure = Assert.Throws<ArgumentException>(() => Cluster.Change(new SettingsChange().Remove("Limits")));
 
         Assert.StartsWith($"'{MaxItems}'", failure.Message, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public void All_processes_have_the_last_valid_values_whenever_they_start_or_read()
-    {
-        var (early, idle) = (AddClient("early"), AddClient("idle"));
-        Cluster.Set(MaxItems, "10");
-        Assert.Equal(10, Cluster.Read<OrderLimits>(early).MaxItems);
-        Cluster.Set(MaxItems, "20");
-
-        Cluster.Set(MaxItems, Typo);
-        Cluster.Set("Limits:MaxPrice", "99");
-
-        foreach (var client in new[] { early, idle, AddClient("late") })
-        {
-            Assert.Equal(HealthStatus.Degraded, Cluster.GetHealth(client).Status);
-            Assert.Equal((20, 50), (Cluster.Read<OrderLimits>(client).MaxItems, Cluster.Read<OrderLimits>(client).MaxPrice));
-        }
-    }
-
-    [Fact]
-    public void Last_valid_values_outlast_many_changes_of_other_sections_and_a_snapshot()
-    {
-        Cluster.Set(MaxItems, "20");
-        Cluster.Set(MaxItems, Typo);
-
-        for (var price = 0; price < 2 * SettingsStateMachine.MaxRevisions; price++)
-            Cluster.Nodes.Call(
-                Cluster.Nodes.Leader, (RaftSettings all) => all.TryChangeAsync(new SettingsChange().Set("Price", $"{price}")));
-        Cluster.Nodes.TakeSnapshots();
-        Cluster.Nodes.Deploy(services => services.AddRaft(_ => { }).AddSettings(), Cluster.Nodes.Cluster.Nodes);
-
-        Assert.Equal(20, Cluster.Read<OrderLimits>(AddClient("late")).MaxItems);
-    }
-
-    [Fact]
-    public void Nodes_of_a_release_that_rejects_a_stored_value_start_and_can_correct_it()
-    {
-        Cluster.Set(MaxItems, Typo);
-
-        Cluster.Nodes.Deploy(services => OrderLimits.Bind(services.AddRaft(_ => { }).AddSettings().Services), Cluster.Nodes.Cluster.Nodes);
-
-        var node = Cluster.Nodes.Follower;
-        Assert.Equal((5, HealthStatus.Degraded), (Cluster.Read<OrderLimits>(node).MaxItems, Cluster.GetHealth(node).Status));
-        Assert.Throws<ArgumentException>(() => Cluster.Set("Limits:MaxPrice", Typo));
-        Cluster.Set("Limits:MaxPrice", "99");
-        Cluster.Set(MaxItems, "1000");
-        Assert.Equal((1000, HealthStatus.Healthy), (Cluster.Read<OrderLimits>(node).MaxItems, Cluster.GetHealth(node).Status));
-    }
-
-    [Fact]
-    public void Cluster_shows_who_rejects_which_key_until_it_is_corrected()
-    {
-        AddClient("a");
-        AddClient("b");
-
-        Cluster.Change(new SettingsChange().Set(MaxItems, Typo).Set("Limits:Caption", "x"));
-        Cluster.Set("Limits:MaxPrice", "99");
-
-        var rejection = Assert.Single(Cluster.State.Rejections);
-        Assert.Equal((nameof(OrderLimits), MaxItems, 2), (rejection.Options, rejection.Key, rejection.Processes.Distinct().Count()));
-        Cluster.Set(MaxItems, "1000");
-        Assert.Empty(Cluster.State.Rejections);
-    }
-
-    [Fact]
-    public void Process_without_any_valid_values_is_not_ready_before_a_request_reads_them()
-    {
-        Cluster.Set(MaxItems, "1");
-
-        var client = Cluster.AddClient("web", (services, _) =>
-            services.AddOptions<OrderLimits>().BindConfiguration("Limits").Validate(limits => limits.MaxItems > 5));
-
-        Assert.Equal(HealthStatus.Unhealthy, Cluster.GetHealth(client).Status);
     }
 
     [Fact]
@@ -203,7 +141,7 @@ public sealed class InvalidSettingTests : IDisposable
 
         var client = Cluster.AddClient("web", (services, _) => OrderLimits.Bind(services), file: ["RaftSettings:Ignore=true"]);
 
-        Assert.True(HasStarted(client));
+        Assert.True(Cluster.HasStarted(client));
         Assert.Equal((5, HealthStatus.Degraded), (Cluster.Read<OrderLimits>(client).MaxItems, Cluster.GetHealth(client).Status));
     }
 
@@ -218,17 +156,12 @@ public sealed class InvalidSettingTests : IDisposable
 
         var client = Cluster.AddClient("web", (services, _) => OrderLimits.Bind(services), startTimeout: TimeSpan.FromSeconds(5));
 
-        Assert.False(HasStarted(client));
+        Assert.False(Cluster.HasStarted(client));
         Cluster.Nodes.Advance(6.5);
-        Assert.True(HasStarted(client));
+        Assert.True(Cluster.HasStarted(client));
         Assert.Equal((expected, HealthStatus.Degraded), (Cluster.Read<OrderLimits>(client).MaxItems, Cluster.GetHealth(client).Status));
         lost.ForEach(Cluster.Nodes.Cluster.Restart);
         Cluster.Nodes.Advance(10);
         Assert.Equal((10, HealthStatus.Healthy), (Cluster.Read<OrderLimits>(client).MaxItems, Cluster.GetHealth(client).Status));
     }
-
-    private SimulatedClient AddClient(string name) => Cluster.AddClient(name, (services, _) => OrderLimits.Bind(services));
-
-    private bool HasStarted(SimulatedClient client) =>
-        Cluster.Nodes.Use(client, (IHostApplicationLifetime host) => host.ApplicationStarted.IsCancellationRequested);
 }

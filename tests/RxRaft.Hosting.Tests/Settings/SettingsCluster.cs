@@ -3,6 +3,7 @@ using System.Linq;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using RxRaft.Hosting.Parts;
 using RxRaft.Testing;
@@ -54,6 +55,9 @@ internal sealed class SettingsCluster(Action<IServiceCollection>? addToNodes = n
 
     public HealthReportEntry GetHealth(object process) =>
         Nodes.Call(process, (HealthCheckService health) => health.CheckHealthAsync()).Entries["raft-settings"];
+
+    public bool HasStarted(SimulatedClient client) =>
+        client.IsRunning && Nodes.Use(client, (IHostApplicationLifetime host) => host.ApplicationStarted.IsCancellationRequested);
 
     public void Dispose() => Nodes.Dispose();
 }

@@ -58,48 +58,16 @@ public sealed class SettingsHistoryTests
     }
 
     [Fact]
-    public void Mistake_stays_in_the_history_while_many_other_sections_change_once()
+    public void History_forgets_the_oldest_changes_except_rejected_ones()
     {
         Set("Limits:Max", "10");
         Set("Limits:Max", "1,000");
-        Apply(new SettingsCommand.Reject(state.Revision, "Limits", "Limits:Max", "web"));
-
-        for (var i = 0; i < 300; i++) Set($"Tenant{i}", "on");
-
-        Assert.Equal(SettingsOutcome.Applied, Undo(2).Outcome);
-    }
-
-    [Fact]
-    public void Busy_section_pushes_out_only_its_own_changes()
-    {
-        Set("Quiet", "1");
+        Reject();
 
         for (var i = 0; i < 300; i++) Set("Busy", $"{i}");
 
-        Assert.Equal((SettingsStateMachine.MaxRevisions, 1L), (state.History.Count, state.History[0].Number));
-    }
-
-    [Fact]
-    public void Change_of_two_sections_is_forgotten_only_after_the_older_changes_of_both()
-    {
-        Set("Quiet", "1");
-        Apply(new SettingsChange().Set("Quiet", "2").Set("Busy", "x").Command);
-
-        for (var i = 0; i < 300; i++) Set("Busy", $"{i}");
-
-        Assert.DoesNotContain(state.History, change => change.Touches("Quiet"));
-    }
-
-    [Fact]
-    public void Mistake_stays_in_the_history_although_its_change_has_also_set_a_busy_section()
-    {
-        Apply(new SettingsChange().Set("Quiet", "typo").Set("Busy", "x").Command);
-        Apply(new SettingsCommand.Reject(state.Revision, "Options", "Quiet", "web"));
-
-        for (var i = 0; i < 300; i++) Set("Busy", $"{i}");
-
-        Assert.Equal([new("Quiet", Value: null)], state.History[0].Replaced);
-        Assert.Contains("only a part", Undo(1).Reason, StringComparison.Ordinal);
+        Assert.Equal(SettingsStateMachine.MaxRevisions, state.History.Count);
+        Assert.Equal([2, 204], state.History.Take(2).Select(change => change.Number));
     }
 
     [Fact]
@@ -122,10 +90,12 @@ public sealed class SettingsHistoryTests
     [Fact]
     public void Largest_state_fits_into_a_frame()
     {
+        for (var change = 0; change < SettingsStateMachine.MaxRevisions; change++)
+            Apply(new SettingsCommand.Change([], [new("K0", change % 2 == 0 ? "a" : "b")], Pad(change)));
         foreach (var letter in "äöü")
-            for (var key = 0; key < 8; key++) Set($"K{key}", new(letter, 16_380));
-        for (var report = 0; report < 500; report++)
-            Apply(new SettingsCommand.Reject(state.Revision, Pad(0), $"K{report / 10}".PadRight(256, '+'), Pad(report)));
+            for (var key = 1; key < 8; key++) Set($"K{key}", new(letter, 16_380));
+        for (var report = 0; report < 10; report++)
+            Apply(new SettingsCommand.Reject([.. state.History.Select(change => change.Number)], new(Pad(report), Pad(0), new('+', 256))));
 
         var bytes = new ArrayBufferWriter<byte>();
         SettingsStateMachine.Instance.StateSerializer.Serialize(state, bytes);
@@ -135,14 +105,30 @@ public sealed class SettingsHistoryTests
     }
 
     [Fact]
-    public void Rejection_that_a_correction_has_overtaken_is_not_recorded()
+    public void Rejection_that_a_correction_has_overtaken_does_not_count()
     {
         Set("Limits:Max", "many");
         Set("Limits:Max", "1");
 
-        Apply(new SettingsCommand.Reject(Revision: 1, "Limits", "Limits:Max", "web"));
+        Reject(revision: 1);
 
-        Assert.Empty(state.Rejections);
+        Assert.Equal("1", AcceptedSettings.SkipRejected(state).Values["Limits:Max"]);
+    }
+
+    [Fact]
+    public void Process_that_keeps_reporting_and_withdrawing_soon_changes_nothing()
+    {
+        Set("Limits:Max", "1");
+        for (var round = 0; round < 100; round++)
+        {
+            Reject();
+            Apply(new SettingsCommand.Withdraw([1], "web"));
+        }
+
+        var before = state;
+        Reject();
+
+        Assert.Same(before, state);
     }
 
     [Fact]
@@ -159,17 +145,19 @@ public sealed class SettingsHistoryTests
     }
 
     [Fact]
-    public void Invalid_options_of_a_clone_do_not_fall_back_to_the_settings_of_the_original()
+    public void Process_of_a_clone_does_not_skip_a_removal_that_the_original_has_rejected()
     {
-        var provider = new SettingsProvider(sections: []);
         Set("Database", "production");
+        Apply(new SettingsChange().Remove("Database").Command);
+        Reject();
+
         state = SettingsStateMachine.Instance.ApplyRestore(state, isClone: true, default);
-        Set("Other", "value");
 
-        Assert.Null(provider.BindLastValid(state, ["Database"], Create));
-
-        object Create() => provider.TryGet("Database", out var name) ? name! : throw new InvalidOperationException("It is required");
+        Assert.Empty(AcceptedSettings.SkipRejected(state).Values);
     }
+
+    private void Reject(long? revision = null) =>
+        Apply(new SettingsCommand.Reject([revision ?? state.Revision], new("web", "Limits", "Limits:Max")));
 
     private void Set(string key, string value) => Apply(new SettingsChange().Set(key, value).Command);
 

@@ -45,16 +45,16 @@ public sealed class SettingsRuleTests
         {
             var configuration = new ConfigurationRoot([settings]);
             pair.First = configuration["Key"];
-            settings.Publish(CreateState("new"));
+            settings.Publish(CreateValues("new"));
             pair.Second = configuration["Key"];
         });
         using var provider = services.BuildServiceProvider();
-        provider.GetRequiredService<SettingsProvider>().Publish(CreateState("old"));
+        provider.GetRequiredService<SettingsProvider>().Publish(CreateValues("old"));
 
         var bound = provider.GetRequiredService<IOptionsSnapshot<Pair>>().Value;
 
         Assert.Equal(("old", "old"), (bound.First, bound.Second));
-        static SettingsState CreateState(string value) => new(1, SettingsState.Empty.Values.Add("Key", value));
+        static DryRun CreateValues(string value) => new(SettingsState.Empty.Values.Add("Key", value), Bindings: []);
     }
 
     [Fact]
@@ -62,9 +62,22 @@ public sealed class SettingsRuleTests
     {
         var provider = new SettingsProvider(["Limits"]);
 
-        provider.Publish(new(1, SettingsState.Empty.Values.Add("limits:Max", "1").Add("LimitsToken", "2")));
+        var taken = provider.Select(SettingsState.Empty.Values.Add("limits:Max", "1").Add("LimitsToken", "2"));
 
-        Assert.Equal(["limits:Max"], provider.Current!.Values.Keys);
+        Assert.Equal(["limits:Max"], taken.Keys);
+    }
+
+    [Fact]
+    public void Only_the_default_factory_and_the_default_monitor_of_options_are_replaced()
+    {
+        var services = new ServiceCollection().AddOptions().AddTransient(typeof(IOptionsFactory<>), typeof(OwnFactory<>));
+        var usual = services.BuildServiceProvider();
+
+        using var changed = services.AddRaftClient(_ => { }).AddSettings().Services.BuildServiceProvider();
+
+        Type[] all = [typeof(IOptions<Pair>), typeof(IOptionsSnapshot<Pair>), typeof(IOptionsFactory<Pair>), typeof(IOptionsMonitor<Pair>)];
+        var replaced = System.Array.FindAll(all, type => usual.GetService(type)!.GetType() != changed.GetService(type)!.GetType());
+        Assert.Equal([typeof(IOptionsMonitor<Pair>)], replaced);
     }
 
     [Fact]
@@ -77,6 +90,8 @@ public sealed class SettingsRuleTests
 
         Assert.True(test.Use(first, (IHostApplicationLifetime host) => host.ApplicationStarted.IsCancellationRequested));
     }
+
+    private sealed class OwnFactory<T>() : OptionsFactory<T>([], []) where T : class;
 
     private sealed class Pair
     {

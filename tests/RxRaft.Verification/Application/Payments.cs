@@ -9,17 +9,17 @@ namespace RxRaft.Verification.Application;
 /// <summary>Options whose setup and validation depend on the world, so that they can fail although no setting has changed.</summary>
 internal sealed class Payments(Swarm swarm)
 {
-    public const string SetupThrows = "setup of options throws once", OfferExpires = "a stored setting becomes invalid";
-    public const string NeverOlder = "options never go back";
-
+    private const string SetupThrows = "setup of options throws once", OfferExpires = "a stored setting becomes invalid";
     private const string AccountKey = "Payments:Account";
 
     private bool throwsOnce, isOfferOver;
+    private TimeSpan advancedAt;
 
     public void Add() => swarm
         .WithNodes(Register)
         .WithRequests(ServeAsync)
-        .With(CreateFault(SetupThrows, isOn => throwsOnce = isOn), CreateFault(OfferExpires, isOn => isOfferOver = isOn));
+        .With(CreateFault(SetupThrows, isOn => throwsOnce = isOn), CreateFault(OfferExpires, isOn => isOfferOver = isOn))
+        .Eventually("options follow the settings", () => swarm.Now - advancedAt < TimeSpan.FromSeconds(30), Shop.RecoveryLimit);
 
     private static Fault CreateFault(string name, Action<bool> set) => new(name, incident =>
     {
@@ -44,7 +44,8 @@ internal sealed class Payments(Swarm swarm)
     {
         var seen = services.GetRequiredService<Seen>();
         var account = services.GetRequiredService<IOptionsMonitor<PaymentOptions>>().CurrentValue.Account;
-        swarm.Assert(NeverOlder, account >= seen.Account, $"a process sees the account {account} after {seen.Account}");
+        swarm.Assert("options never go back", account >= seen.Account, $"a process sees the account {account} after {seen.Account}");
+        if (account > seen.Account) advancedAt = swarm.Now;
         seen.Account = account;
         if (swarm.Random.NextBool(0.8)) return;
 

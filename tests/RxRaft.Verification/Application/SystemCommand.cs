@@ -23,29 +23,11 @@ internal static class SystemCommand
     private static readonly Cli.Option<bool> Traces = CommandOptions.CreateFlag("--trace", "Print all events of one seed.");
     private static readonly Cli.Option<bool> OnlyLong = CommandOptions.CreateFlag("--long", "Run only those seeds that last for hours.");
 
-    private static readonly Cli.Option<bool> OnlyKnown =
-        CommandOptions.CreateFlag("--known", "Run a seed for each known defect. Fail if one is no longer found.");
-
     public static Cli.Command Create()
     {
-        var command = new Cli.Command("system", Description) { Seeds, Threads, StopsEarly, Explains, Traces, OnlyLong, OnlyKnown };
-        command.SetAction(input => input.GetValue(OnlyKnown) ? RunKnown(input) : Run(input));
+        var command = new Cli.Command("system", Description) { Seeds, Threads, StopsEarly, Explains, Traces, OnlyLong };
+        command.SetAction(Run);
         return command;
-    }
-
-    private static int RunKnown(Cli.ParseResult input)
-    {
-        var output = TextWriter.Synchronized(input.InvocationConfiguration.Output);
-        var hasFailed = false;
-        SeedThreads.ForEach(KnownFailure.All, input.Find(Threads).IfNone(Environment.ProcessorCount), known =>
-        {
-            var isFound = KnownFailure.Find(Swarm.Evaluate(known.Seed, Shop.Configure)) == known;
-            if (!isFound) hasFailed = true;
-            output.WriteLine(isFound
-                ? $"KNOWN seed {known.Seed}: {known.Description}"
-                : $"FAILED seed {known.Seed} no longer finds that {known.Description}: delete it in KnownFailure.cs, or change its seed");
-        });
-        return hasFailed ? ExitCode.Failure : ExitCode.Success;
     }
 
     private static int Run(Cli.ParseResult input)
@@ -68,11 +50,7 @@ internal static class SystemCommand
 
         void RunSeed(ulong seed)
         {
-            var result = KnownFailure.RunPast(seed, log, (known, run) =>
-            {
-                output.WriteLine($"KNOWN seed {seed}: {known.Description}");
-                if (seeds.Count == 1 && explains) output.WriteLine(run.Explain(run.Failures[0]));
-            });
+            var result = Swarm.Evaluate(seed, Shop.Configure, log);
 
             // Later failures of a checker mostly follow from its first one.
             var failures = result.Failures.DistinctBy(failure => failure.Kind).ToList();

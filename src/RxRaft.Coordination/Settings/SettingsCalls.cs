@@ -1,0 +1,65 @@
+using System.Text;
+using System.Threading;
+using System.Threading.Tasks;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+
+namespace RxRaft.Hosting;
+
+/// <summary>What a process asks of a node outside the log: to try a change, or to record a rejection. Both ends. Thread-safe.</summary>
+internal sealed class SettingsCalls(
+    IRaftClient<SettingsState, SettingsCommand, SettingsResult> client, SettingsValidator validator, ILogger logger)
+{
+    private static ISerializer<SettingsCommand> Serializer => SettingsStateMachine.Instance.CommandSerializer;
+
+    private RaftClient<SettingsState, SettingsCommand, SettingsResult>? Remote =>
+        client as RaftClient<SettingsState, SettingsCommand, SettingsResult>;
+
+    /// <summary>Says why the options of this process or of a node reject a change. Empty if they accept it.</summary>
+    public async Task<string> FindProblemAsync(SettingsState state, SettingsCommand command, CancellationToken cancellationToken)
+    {
+        if (validator.FindProblem(state, command) is { } invalid) return Describe(invalid, invalid.Failure.Message);
+        if (Remote is not { } remote) return "";
+
+        return Encoding.UTF8.GetString((await remote.CallAsync(command, cancellationToken).ConfigureAwait(false)).Span);
+    }
+
+    /// <summary>Sends a report, or withdraws one. It may be lost.</summary>
+    /// <remarks>A remote client leaves the command to a node, so that it needs no permission to change the settings.</remarks>
+    public void Report(SettingsCommand report) => _ = TryReportAsync(report);
+
+    /// <inheritdoc cref="PartCall{TState}"/>
+    public Either<RequestOutcome.Rejected, byte[]> Answer(SettingsState state, ReadOnlyMemory<byte> request, ClientAccess caller)
+    {
+        var command = SettingsPart.Sign(Serializer.Deserialize(request), caller);
+        if (command is SettingsCommand.Reject or SettingsCommand.Withdraw)
+        {
+            if (!ReferenceEquals(SettingsStateMachine.Instance.Apply(state, command, context: default).State, state)) Report(command);
+            return System.Array.Empty<byte>();
+        }
+
+        if (caller.Check(SettingsPart.Name, isWrite: true) is { } refusal) return refusal;
+        if (validator.FindProblem(state, command) is not { } invalid) return System.Array.Empty<byte>();
+
+        // Any other exception may quote what only the node should know, such as a file that the setup has read.
+        logger.SettingsRefused(invalid.Failure, invalid.Key, invalid.Options);
+        var reason = invalid.Failure is OptionsValidationException ? invalid.Failure.Message : "the log of the node says why";
+        return Encoding.UTF8.GetBytes(Describe(invalid, reason));
+    }
+
+    private static string Describe(InvalidOptions invalid, string reason) =>
+        $"'{invalid.Key}' would be invalid for {invalid.Options}, so nothing was changed: {reason}";
+
+    private async Task TryReportAsync(SettingsCommand report)
+    {
+        try
+        {
+            Task sent = Remote is { } remote ? remote.CallAsync(report, CancellationToken.None) : client.ProposeInternalAsync(report);
+            await sent.ConfigureAwait(false);
+        }
+        catch (Exception failure) when (PartClient.IsTemporary(failure) || failure is ObjectDisposedException)
+        {
+            // A process repeats its report for as long as it rejects the change.
+        }
+    }
+}

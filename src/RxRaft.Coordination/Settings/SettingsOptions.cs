@@ -1,0 +1,92 @@
+using System.Collections.Concurrent;
+using System.Collections.Generic;
+using System.Diagnostics.CodeAnalysis;
+using System.Linq;
+using Microsoft.Extensions.Options;
+
+namespace RxRaft.Hosting;
+
+/// <summary>The options of one type and name.</summary>
+internal sealed record OptionsId(Type Type, string Name)
+{
+    public override string ToString() => Name == Options.DefaultName ? Type.Name : $"{Type.Name} '{Name}'";
+}
+
+/// <summary>The usual factory of options, except that it gives them no mix of the values before and after a change.</summary>
+internal sealed class SettingsOptionsFactory<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] T>(
+    SettingsProvider settings, IEnumerable<IConfigureOptions<T>> setups, IEnumerable<IPostConfigureOptions<T>> postSetups,
+    IEnumerable<IValidateOptions<T>> validations)
+    : IOptionsFactory<T> where T : class
+{
+    private readonly OptionsFactory<T> factory = new(setups, postSetups, validations);
+
+    public T Create(string name)
+    {
+        using var pin = settings.PinCurrentValues();
+        return factory.Create(name);
+    }
+}
+
+/// <summary>The usual monitor of options, except that neither a reload of the settings nor a dry run can spoil its cache.</summary>
+/// <remarks>
+/// Each reload creates all options again, and Microsoft.Extensions.Options 10 caches an exception until the next one. So one change of an
+/// unrelated key could make these options throw in all processes.
+/// </remarks>
+internal sealed class SettingsOptionsMonitor<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] T>
+    : OptionsMonitor<T> where T : class
+{
+    private readonly SettingsProvider settings;
+    private readonly IOptionsFactory<T> factory;
+    private readonly bool followsConfiguration;
+
+    public SettingsOptionsMonitor(
+        SettingsProvider settings, IOptionsFactory<T> factory, IEnumerable<IOptionsChangeTokenSource<T>> sources,
+        IOptionsMonitorCache<T> cache)
+        : base(sources.Any() ? new KeepingFactory(settings, factory) : factory, sources, cache) =>
+        (this.settings, this.factory, followsConfiguration) = (settings, factory, sources.Any());
+
+    /// <remarks>A reload may call this while the constructor of the base class runs.</remarks>
+    public override T Get(string? name)
+    {
+        if (settings is not { BypassesCaches: true }) return base.Get(name);
+        if (followsConfiguration) return factory.Create(name ?? Options.DefaultName);
+
+        using var pin = SettingsProvider.Unpin();
+        return base.Get(name);
+    }
+
+    private sealed class KeepingFactory(SettingsProvider settings, IOptionsFactory<T> factory) : IOptionsFactory<T>
+    {
+        private readonly ConcurrentDictionary<string, T> latest = [];
+
+        public T Create(string name)
+        {
+            try
+            {
+                return latest[name] = factory.Create(name);
+            }
+            catch (Exception) when (settings.FindFallback(new(typeof(T), name), latest.GetValueOrDefault(name)) is T fallback)
+            {
+                return latest[name] = fallback;
+            }
+        }
+    }
+}
+
+/// <summary>Creates the options of one type, for code that does not know that type.</summary>
+internal interface IOptionsCreator
+{
+    /// <summary>The names of the options that follow the configuration.</summary>
+    IEnumerable<string> BoundNames { get; }
+
+    object Create(string name);
+}
+
+/// <inheritdoc/>
+internal sealed class OptionsCreator<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] T>(
+    IOptionsFactory<T> factory, IEnumerable<IOptionsChangeTokenSource<T>> sources) : IOptionsCreator where T : class
+{
+    public IEnumerable<string> BoundNames => sources.Select(source => source.Name ?? Options.DefaultName).Distinct();
+
+    public object Create(string name) => factory.Create(name);
+}
