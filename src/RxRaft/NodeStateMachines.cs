@@ -57,10 +57,10 @@ internal sealed class NodeStateMachines(NodeRuntime runtime) : IPartVisitor<Raft
     {
         var threads = runtime.Threads;
         var replica = new Replica(runtime.Clients.Pending, [.. appliers]);
-        var dryRuns = new UpgradeDryRuns(threads.LeaderWork, threads.Timers, () => runtime.View.Now, runtime.Report);
+        var dryRuns = new UpgradeDryRuns(threads.LeaderWork, threads.Timers, runtime.Report);
         var worker = new StateMachineWorker(
             replica, runtime.Options.Storage, runtime.Clients.Pending, threads.StateMachine, threads.Snapshots, runtime.Options.Protocol,
-            Progress, dryRuns)
+            Progress, dryRuns, runtime.Report)
         {
             ReplayCheck = appliers is [] ? null : runtime.CreateReplayCheck(replica, Progress),
         };

@@ -55,13 +55,22 @@ public sealed record AlarmKind(string Name)
     /// </remarks>
     public static readonly AlarmKind ApplyStopped = new(nameof(ApplyStopped));
 
+    /// <summary>
+    /// The replay of the log has given other data than before the restart, but changed types can be the cause. The node serves as usual.
+    /// </summary>
+    /// <remarks>
+    /// If the release has changed a rule without a feature level, roll it back before the node takes a snapshot. If it has only changed the
+    /// types of the state, or <c>GetComparedValue</c>, do nothing. The alarm ends after an hour, or with a restart.
+    /// </remarks>
+    public static readonly AlarmKind ReplayDiffers = new(nameof(ReplayDiffers));
+
     /// <summary>The named command or read has not returned for 2 s.</summary>
     /// <remarks>Take a stack dump with <c>dotnet-stack report</c>, and then restart the node.</remarks>
     public static readonly AlarmKind StateMachineStalled = new(nameof(StateMachineStalled));
 
     /// <summary>
-    /// The node has tried <c>UpgradeState</c> on its data, and that has thrown, or has not returned for a minute. No level rises, no new
-    /// part becomes active, and the cluster serves as before.
+    /// The node has tried <c>UpgradeState</c> on its data. That has thrown, has not returned for a minute, or has given a state that no
+    /// snapshot can have. No level rises, no new part becomes active, and the cluster serves as before.
     /// </summary>
     /// <remarks>
     /// Roll back to the previous release, deploy a corrected one, or correct the data with commands. The node tries again when its data
@@ -173,7 +182,7 @@ public sealed record AlarmKind(string Name)
         IdentityRejected, SnapshotFailed, StateDiverged, ApplyStopped, StateMachineStalled, UpgradeFailed, LowDiskSpace,
         IncomingSnapshotDropped, TimerStuck, WallClockDisagrees, OutboxStuck, OutboxPaused, RestoreUnconfirmed, CertificateRefused,
         CertificateExpiring, MemberUnreachable, NoLeaderWork, LeaderWorkFailing, LeaderWorkStuck, TimeoutsTooShort, WritesStalled,
-        SnapshotDamaged, LogDamaged,
+        SnapshotDamaged, LogDamaged, ReplayDiffers,
     }.AsSeq();
 
     /// <summary>Returns the name.</summary>

@@ -1,5 +1,3 @@
-using System.Collections.Generic;
-
 namespace RxRaft.Protocol;
 
 /// <summary>What a node has computed from its log. After a restart, the replay of that log must arrive at the same states.</summary>
@@ -8,9 +6,10 @@ namespace RxRaft.Protocol;
 [Experimental("RXRAFT001")]
 public sealed record ReplayDigest(LogPosition LastApplied, Seq<PartDigest> Parts);
 
-/// <summary>The digest of one state, in a form that another release of the program can compute again.</summary>
+/// <summary>The digests of one state.</summary>
 /// <param name="Part">The name of the state machine.</param>
-/// <param name="Declarations">Hashes of the members and types that the digest covers, in ascending order.</param>
-/// <param name="Value">A digest of the data.</param>
+/// <param name="Schema">Of the declarations of its types.</param>
+/// <param name="Value">Of its objects. Comparable only between programs with the same <paramref name="Schema"/>.</param>
+/// <param name="Data">Of what its serializer writes, in any order. Comparable between all programs.</param>
 [Experimental("RXRAFT001")]
-public sealed record PartDigest(string Part, IReadOnlyList<int> Declarations, ulong Value);
+public sealed record PartDigest(string Part, ulong Schema, ulong Value, ulong Data);

@@ -128,13 +128,13 @@ internal static class MetadataEncoding
     {
         var proto = new Proto.ReplayDigest { Term = digest.LastApplied.Term.Value, Index = digest.LastApplied.Index.Value };
         foreach (var part in digest.Parts)
-            proto.Parts.Add(new Proto.PartDigest { Part = part.Part, Declarations = { part.Declarations }, Value = part.Value });
+            proto.Parts.Add(new Proto.PartDigest { Part = part.Part, Schema = part.Schema, Value = part.Value, Data = part.Data });
         return proto;
     }
 
     private static ReplayDigest FromProto(Proto.ReplayDigest proto) => new(
         new(new(proto.Term), new(proto.Index)),
-        toSeq(proto.Parts.Select(part => new PartDigest(part.Part, part.Declarations.ToValueList(), part.Value))).Strict());
+        toSeq(proto.Parts.Select(part => new PartDigest(part.Part, part.Schema, part.Value, part.Data))).Strict());
 
     private static IEnumerable<Proto.PartLevel> ToProto(IReadOnlyList<PartLevel> parts) =>
         parts.Select(part => new Proto.PartLevel { Name = part.Name, FeatureLevel = part.FeatureLevel == 1 ? 0 : part.FeatureLevel });

@@ -53,9 +53,17 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
         return new(part, MaxFeatureLevel, () =>
         {
             // An upgrade that changes objects in place must not damage the real state.
-            var copy = machine.AllowsMutableTypes ? machine.StateSerializer.Deserialize(machine.StateSerializer.ToBytes(state)) : state;
-            var upgraded = machine.Upgrade(copy, level, machine.MaxFeatureLevel);
-            machine.StateSerializer.Serialize(upgraded, new DiscardingWriter());
+            var upgraded = machine.AllowsMutableTypes ? machine.StateSerializer.Deserialize(machine.StateSerializer.ToBytes(state)) : state;
+            var verifier = new SnapshotVerifier<TState, TCommand, TResult>(machine, MaxVerifiedBytes);
+
+            // The cluster may stay at any of the levels, and takes a snapshot there.
+            for (var next = Math.Max(level, machine.MinFeatureLevel) + 1; next <= machine.MaxFeatureLevel; next++)
+            {
+                upgraded = machine.UpgradeState(upgraded, next);
+                verifier.VerifyWithoutSnapshot(upgraded);
+                machine.GetNextTimer(upgraded);
+            }
+
             return machine.GetNextTimer(upgraded).IsSome;
         });
     }

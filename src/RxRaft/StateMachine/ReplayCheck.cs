@@ -1,6 +1,8 @@
 using System.Linq;
 using System.Reactive.Concurrency;
 using System.Reactive.Disposables;
+using System.Reactive.Linq;
+using System.Threading;
 using System.Threading.Tasks;
 
 namespace RxRaft;
@@ -16,21 +18,24 @@ internal sealed class ReplayCheck(
     Replica replica, ReplayDigest? expected, IScheduler scheduler, IScheduler background, StateMachineProgress progress,
     Action<Input> report) : IDisposable
 {
-    /// <summary>A pause is this many times as long as the last digest took, so that digests need 1 % of a processor.</summary>
-    private const int PauseFactor = 100;
+    /// <summary>Long enough for an alert. No fact can end the suspicion, and a restart should not be needed for that.</summary>
+    private static readonly TimeSpan AlarmTime = TimeSpan.FromHours(1);
 
-    /// <summary>Each digest costs a write to the disk.</summary>
-    private static readonly TimeSpan MinPause = TimeSpan.FromSeconds(1);
+    /// <summary>Digests need 1 % of a processor. Each also costs a write to the disk.</summary>
+    private readonly BackgroundWorker worker =
+        new(background, timers: background) { PauseFactor = 100, MinDelay = TimeSpan.FromSeconds(1) };
 
-    private readonly SerialDisposable timer = new();
+    private readonly SerialDisposable alarmEnd = new();
     private LogPosition lastApplied;
     private bool hasNewCommands;
-    private volatile int lastMilliseconds;
+
+    /// <summary>Of a node that stops.</summary>
+    private TaskCompletionSource? lastReport;
 
     /// <summary>Whether a node that stops can expect a last digest within a time. Thread-safe.</summary>
-    public bool CanRecordWithin(TimeSpan limit) => lastMilliseconds < limit.TotalMilliseconds;
+    public bool CanRecordWithin(TimeSpan limit) => worker.LastDuration < limit;
 
-    /// <summary>Applies entries to the replica, and stops it at the entry of the stored digest if a state differs there.</summary>
+    /// <summary>Applies entries to the replica, and stops it at the entry of the stored digest if a state is proved to differ.</summary>
     /// <inheritdoc cref="Replica.Apply" path="/returns"/>
     public (Input Progress, Seq<Input> FailedCommands, IStateCopy[]? StatesToCheck) Apply(LogEntries entries)
     {
@@ -52,7 +57,10 @@ internal sealed class ReplayCheck(
             return (difference, result.FailedCommands, StatesToCheck: null);
         }
 
-        if (expected is null && !hasNewCommands && HasCommand(entries)) ScheduleDigest();
+        if (expected is not null || hasNewCommands || !HasCommand(entries)) return result;
+
+        hasNewCommands = true;
+        RequestDigest(skipsPause: false);
         return result;
     }
 
@@ -60,23 +68,17 @@ internal sealed class ReplayCheck(
     public Task RecordAsync()
     {
         var reported = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        scheduler.Schedule(() =>
-        {
-            var position = lastApplied;
-            var states = hasNewCommands && !replica.HasStopped ? replica.Copy() : [];
-            hasNewCommands = false;
-            background.Schedule(() =>
-            {
-                // The states are at a later entry if a snapshot has replaced them.
-                if (states.Length > 0 && states[0].LastApplied == position.Index && !timer.IsDisposed) Record(position, states);
-                reported.SetResult();
-            });
-        });
+        Volatile.Write(ref lastReport, reported);
+        RequestDigest(skipsPause: true);
         return reported.Task;
     }
 
     /// <summary>Starts no more digests. Thread-safe.</summary>
-    public void Dispose() => timer.Dispose();
+    public void Dispose()
+    {
+        worker.Dispose();
+        alarmEnd.Dispose();
+    }
 
     private static bool HasCommand(LogEntries entries)
     {
@@ -98,22 +100,34 @@ internal sealed class ReplayCheck(
         if (lastApplied != digest.LastApplied) return null;     // a snapshot has replaced the entry
 
         progress.OnStarted(StateMachineActivity.CheckingReplay, lastApplied.Index);
-        var different = replica.Copy().FirstOrDefault(state => digest.Parts.Exists(state.Contradicts));
-        return different is null ? null : ApplyReports.ForDifferentReplay(different.Part, lastApplied.Index);
+        var verdicts = replica.Copy().ToLookup(state => state.CompareReplay(digest.Parts), state => state.Part);
+        if (verdicts[ReplayVerdict.Different].FirstOrDefault() is { } wrong)
+            return ApplyReports.ForDifferentReplay(wrong, lastApplied.Index);
+        if (verdicts[ReplayVerdict.Suspect].FirstOrDefault() is not { } suspect) return null;
+
+        report(ApplyReports.ForSuspectReplay(suspect, lastApplied.Index));
+        alarmEnd.Disposable = background.Schedule(AlarmTime, () => report(new Input.AlarmChanged(AlarmKind.ReplayDiffers, None)));
+        return null;
     }
 
-    private void ScheduleDigest()
+    /// <remarks>A copy after each batch of commands would slow them, so the states are copied only when the digest is due.</remarks>
+    private void RequestDigest(bool skipsPause) =>
+        worker.Enqueue(Observable.Defer(() => Observable.Return(CopyStates())).StartOn(scheduler), skipsPause);
+
+    /// <returns>The work that reports their digest.</returns>
+    private Action CopyStates()
     {
-        hasNewCommands = true;
-        var pause = Durations.Max(MinPause, PauseFactor * TimeSpan.FromMilliseconds(lastMilliseconds));
-        timer.Disposable = background.Schedule(pause, () => _ = RecordAsync());
+        var (position, reported) = (lastApplied, Interlocked.Exchange(ref lastReport, null));
+        var states = hasNewCommands && !replica.HasStopped ? replica.Copy() : [];
+        hasNewCommands = false;
+        return () =>
+        {
+            // The states are at a later entry if a snapshot has replaced them.
+            if (states is [var first, ..] && first.LastApplied == position.Index) report(ComputeDigest(position, states));
+            reported?.SetResult();
+        };
     }
 
-    private void Record(LogPosition position, IStateCopy[] states)
-    {
-        var stopwatch = background.StartStopwatch();
-        var digests = toSeq(states.Select(state => state.ComputeReplayDigest()).Somes()).Strict();
-        lastMilliseconds = (int)stopwatch.Elapsed.TotalMilliseconds;
-        report(new Input.ReplayDigestComputed(new(position, digests)));
-    }
+    private static Input.ReplayDigestComputed ComputeDigest(LogPosition position, IStateCopy[] states) =>
+        new(new(position, toSeq(states.Select(state => state.ComputeReplayDigest()).Somes()).Strict()));
 }

@@ -16,6 +16,8 @@ internal sealed class SnapshotVerifier<TState, TCommand, TResult>(
 {
     private const string MemoryAdvice = "add memory, or set Snapshots:MaxVerifiedBytes to use larger snapshots without this check";
 
+    private long TotalMemory => memoryBytes ?? GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+
     /// <summary>Returns a digest that changes when the state is changed in place; null if its types prevent that.</summary>
     public ulong? SampleIfMutable(TState state)
     {
@@ -59,7 +61,22 @@ internal sealed class SnapshotVerifier<TState, TCommand, TResult>(
     public void VerifyState(TState state, ReadOnlySequence<byte> snapshot)
     {
         var bytes = ReplicatedStateFormat.GetStateBytes(snapshot);
-        if (bytes.Length > System.Array.MaxLength && !CanReadSequences(stateMachine.StateSerializer))
+        Verify(state, bytes.Length, bytes);
+    }
+
+    /// <summary>Checks a state as its snapshot would, but in memory. If its bytes need a sixteenth of that, it is not read back.</summary>
+    /// <exception cref="SerializationLossException">The snapshot would be refused.</exception>
+    public void VerifyWithoutSnapshot(TState state)
+    {
+        var buffer = new SegmentedBuffer(Math.Min(maxBytes ?? long.MaxValue, TotalMemory / 16));
+        stateMachine.StateSerializer.Serialize(state, buffer);
+        Verify(state, buffer.Length, buffer.Complete());
+    }
+
+    /// <param name="kept">The serialized state; null to stop before it is read back.</param>
+    private void Verify(TState state, long length, ReadOnlySequence<byte>? kept)
+    {
+        if (length > System.Array.MaxLength && !CanReadSequences(stateMachine.StateSerializer))
             throw new SerializationLossException("the state has more than 2 GB, so it cannot be read back: "
                 + $"implement {nameof(ISerializer<>.DeserializeSequence)} in its serializer");
         if (maxBytes == 0) return;
@@ -68,20 +85,22 @@ internal sealed class SnapshotVerifier<TState, TCommand, TResult>(
         var (digest, machineDependence, copySize) =
             Evaluate(() => ValueDigest.Inspect(stateMachine.GetComparedValue(state), "state", dictionaries), "state");
         if (machineDependence is not null) throw new SerializationLossException(machineDependence);
-        if (bytes.Length > maxBytes) return;
+        if (length > maxBytes) return;
 
         if (dictionaries.CanBeShared && stateMachine.StateSerializer is SystemTextJsonSerializer<TState>)
         {
             RequireMemory(copySize.Sharing, "the state cannot be read back", MemoryAdvice);
-            if (ComputeDigestOfSharingCopy(bytes, dictionaries) == digest) return;
+            if (kept is null || ComputeDigestOfSharingCopy(kept.Value, dictionaries) == digest) return;
 
             RequireMemory(copySize.Whole, "the state seems to be read back differently", "add memory, so that this alarm names the member");
         }
         else
         {
             // The compared value may be only a part of the state.
-            RequireMemory(Math.Max(copySize.Whole, bytes.Length), "the state cannot be read back", MemoryAdvice);
+            RequireMemory(Math.Max(copySize.Whole, length), "the state cannot be read back", MemoryAdvice);
         }
+
+        if (kept is not { } bytes) return;
 
         var copy = Deserialize(stateMachine.StateSerializer, bytes, static (format, data) => format.DeserializeSequence(data), "state");
         if (Evaluate(() => ValueDigest.Compute(stateMachine.GetComparedValue(copy)), "state") == digest) return;
@@ -97,7 +116,7 @@ internal sealed class SnapshotVerifier<TState, TCommand, TResult>(
     {
         if (maxBytes is not null) return;
 
-        var total = memoryBytes ?? GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+        var total = TotalMemory;
         if (total > 0 && copyBytes > total / 3)
             throw new SerializationLossException(TextFormat.Invariant(
                 $"{problem}: a copy needs about {copyBytes >> 20} MiB, more than a third of the {total >> 20} MiB of memory; {remedy}"));

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Collections.Generic;
 
 namespace RxRaft;
 
@@ -29,8 +28,22 @@ internal interface IStateCopy
     /// <summary>Computes the digest that the next start compares; none if the state machine throws.</summary>
     Option<PartDigest> ComputeReplayDigest();
 
-    /// <summary>Whether a digest, perhaps of another release, proves that this state machine had another state at this index.</summary>
-    bool Contradicts(PartDigest earlier);
+    /// <summary>Compares the state with the one that this node had at the same index, perhaps in another release.</summary>
+    /// <param name="earlier">The digests of all state machines.</param>
+    ReplayVerdict CompareReplay(Seq<PartDigest> earlier);
+}
+
+/// <summary>What a comparison with an earlier digest shows.</summary>
+internal enum ReplayVerdict
+{
+    /// <summary>No difference was found, or there is nothing to compare.</summary>
+    Same,
+
+    /// <summary>Something differs, but a sound release can be the cause.</summary>
+    Suspect,
+
+    /// <summary>The types are the same, and both the objects and their serialized data differ.</summary>
+    Different,
 }
 
 /// <summary>The replicated state of one state machine at one index, for work in the background.</summary>
@@ -62,29 +75,33 @@ internal sealed class StateCopy<TState, TCommand, TResult>(
         return (schema, ValueDigest.Compute(stateMachine.GetComparedValue(state.State)));
     }
 
-    public Option<PartDigest> ComputeReplayDigest() => ComputeReplayDigest(declarations: null);
-
-    public bool Contradicts(PartDigest earlier) =>
-        earlier.Part == Part && ComputeReplayDigest(earlier.Declarations).Exists(digest => digest.Value != earlier.Value);
-
-    /// <param name="declarations">What the digest covers; by default all that this release declares.</param>
-    private Option<PartDigest> ComputeReplayDigest(IReadOnlyList<int>? declarations)
+    public Option<PartDigest> ComputeReplayDigest()
     {
         // An initial state is one of its release's lowest level, also before the log has reached that level.
         if (state.FeatureLevel < stateMachine.MinFeatureLevel) return None;
 
         try
         {
-            var own = PortableSchema.ListDeclarations(typeof(TState), ComparedType);
-            if (declarations is not null && !PortableSchema.Includes(own, declarations)) return None;
-
-            declarations ??= own;
-            var value = ValueDigest.ComputePortable(stateMachine.GetComparedValue(state.State), new(declarations));
-            return new PartDigest(Part, declarations, value);
+            var (schema, value) = ComputeDigest();
+            return new PartDigest(Part, schema, value, SerializedDigest.Compute(stateMachine.StateSerializer, state.State));
         }
         catch (Exception)
         {
             return None;        // snapshots and the comparison between nodes run the same code, and report the cause
         }
+    }
+
+    public ReplayVerdict CompareReplay(Seq<PartDigest> earlier)
+    {
+        if (earlier.Find(digest => digest.Part == Part).Case is not PartDigest old) return ReplayVerdict.Same;
+        if (ComputeReplayDigest().Case is not PartDigest own) return ReplayVerdict.Same;
+
+        // Objects of other types cannot be compared. Equal objects can be written differently, as by a newer serializer.
+        return (HasSameTypes: own.Schema == old.Schema, HasSameObjects: own.Value == old.Value, HasSameData: own.Data == old.Data) switch
+        {
+            (true, true, _) or (false, _, true) => ReplayVerdict.Same,
+            (true, false, false) => ReplayVerdict.Different,
+            _ => ReplayVerdict.Suspect,
+        };
     }
 }

@@ -1,3 +1,5 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Linq;
 using System.Reactive.Concurrency;
 using System.Reactive.Linq;
 using System.Threading;
@@ -15,12 +17,14 @@ namespace RxRaft;
 /// <param name="settings">Has the limits.</param>
 /// <param name="progress">Tells a monitor what the state machines are doing.</param>
 /// <param name="dryRuns">Gets the states whose level could rise.</param>
+/// <param name="report">Passes the result of a digest to the node.</param>
+[SuppressMessage("Design", "CA1001", Justification = "The end of Run disposes of the workers")]
 internal sealed class StateMachineWorker(
     Replica replica, IStorage storage, PendingRequests requests, IScheduler scheduler, IScheduler snapshotScheduler,
-    ProtocolOptions settings, StateMachineProgress progress, UpgradeDryRuns dryRuns)
+    ProtocolOptions settings, StateMachineProgress progress, UpgradeDryRuns dryRuns, Action<Input> report)
 {
     private readonly SnapshotWorker snapshots = new(storage, snapshotScheduler);
-    private readonly DigestWorker digests = new(snapshotScheduler);
+    private readonly BackgroundWorker digests = new(snapshotScheduler, timers: snapshotScheduler);
     private readonly int maxQueuedReads = settings.Limits.MaxPendingReads;
     private int queuedReads;
 
@@ -31,13 +35,15 @@ internal sealed class StateMachineWorker(
     /// <param name="states">Gets every state with the index of its entry, and completes when the work ends.</param>
     public static StateMachineWorker Create<TState, TCommand, TResult>(
         IStateMachine<TState, TCommand, TResult> stateMachine, IStorage storage, PendingRequests requests,
-        IObserver<(LogIndex Index, TState State)> states, IScheduler scheduler, IScheduler snapshotScheduler)
+        IObserver<(LogIndex Index, TState State)> states, IScheduler scheduler, IScheduler snapshotScheduler, Action<Input>? report = null)
     {
         var progress = new StateMachineProgress();
         var applier = new EntryApplier<TState, TCommand, TResult>(
             stateMachine, requests, states, progress, scheduler, feed: null, new(Limits.Default.IdempotencyLimit, new()));
-        var dryRuns = new UpgradeDryRuns(snapshotScheduler, scheduler, () => MonotonicTime.Zero, report: _ => { });
-        return new(new(requests, applier), storage, requests, scheduler, snapshotScheduler, ProtocolOptions.Default, progress, dryRuns);
+        var dryRuns = new UpgradeDryRuns(snapshotScheduler, scheduler, report: _ => { });
+        return new(
+            new(requests, applier), storage, requests, scheduler, snapshotScheduler, ProtocolOptions.Default, progress, dryRuns,
+            report ?? (_ => { }));
     }
 
     /// <returns>The results, such as <see cref="Input.Applied"/>; fails when an invariant is broken.</returns>
@@ -56,7 +62,25 @@ internal sealed class StateMachineWorker(
         })
         .Do(_ => { }, replica.End)
         .Finally(dryRuns.Dispose)
+        .Finally(digests.Dispose)
         .Finally(() => replica.End(reason: null));
+
+    /// <summary>Computes the digest with which the nodes compare their states.</summary>
+    private static Input ComputeDigest(IStateCopy[] states)
+    {
+        try
+        {
+            var (schema, value) = states.Select(state => state.ComputeDigest())
+                .Aggregate((all, next) => (StableHash.Add(all.Schema, next.Schema), StableHash.Add(all.Value, next.Value)));
+            return new Input.DigestComputed(new(states[0].LastApplied, schema, value));
+        }
+        catch (Exception failure)
+        {
+            // All nodes would halt at the same entry. The next snapshot runs the same code, and ends the alarm if it succeeds.
+            var problem = $"The state cannot be compared with a snapshot or another node: {ApplyReports.Describe(failure)}";
+            return new Input.AlarmChanged(AlarmKind.SnapshotFailed, problem);
+        }
+    }
 
     /// <summary>The algorithm counts a read only until it is confirmed, but it waits longest here if the state machine is slow.</summary>
     private bool TryAdmit(StateMachineWorkItem workItem)
@@ -92,8 +116,7 @@ internal sealed class StateMachineWorker(
 
         var results = Observable.Return<Input>(applied);
         if (!failedCommands.IsEmpty) results = failedCommands.ToObservable(Scheduler.Immediate).Concat(results);
-        if (statesToCheck is [_, ..] && digests.Enqueue(statesToCheck).Case is IObservable<Input> digest)
-            results = results.Concat(digest);
+        if (statesToCheck is [_, ..]) digests.Enqueue(() => report(ComputeDigest(statesToCheck)), skipsPause: true);
         return results;
     }
 

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Linq;
 using Microsoft.Extensions.DependencyInjection;
 using static RxRaft.Hosting.Simulation.ServiceCluster;
@@ -65,6 +66,22 @@ public sealed class UpgradeTests : IDisposable
 
         Assert.Equal("acme", test.Call(S1, (NamesClient names) => names.ReadStateAsync()));
         Assert.Empty(test.Cluster[S1].Status.Alarms);
+    }
+
+    [Theory]
+    [InlineData(2), InlineData(3)]
+    public void Migration_whose_state_is_not_read_back_unchanged_raises_no_level(int level)
+    {
+        test.Deploy(CreateRelease(1), S1, S2, S3);
+        test.Call(test.Leader, (IRaftClient<long, long, int> client) => client.ProposeAsync(100));
+
+        test.Deploy(CreateRelease(level), S1, S2, S3);
+
+        Assert.Equal(1, test.Call(test.Leader, (IRaftClient<long, long, int> client) => client.ProposeAsync(100)));
+        Assert.All(Status.Members, member => Assert.Equal(["UpgradeFailed"], member.Node!.Alarms));
+
+        static Action<IServiceCollection> CreateRelease(int level) => services =>
+            services.AddRaft(_ => { }, new Truncating(level)).AddPart(new RaftPart<string, string, int>("names", new Names(level: 1)));
     }
 
     [Fact]
@@ -153,6 +170,28 @@ public sealed class UpgradeTests : IDisposable
         public override double UpgradeState(double state, int featureLevel) => 1 / state;
 
         public override (double State, int Result) Apply(double state, int command, ApplyContext context) => (command, 0);
+    }
+
+    /// <summary>Its serializer keeps one byte. That is too little at level 2, and enough again at level 3.</summary>
+    private sealed class Truncating(int level) : IStateMachine<long, long, int>, ISerializer<long>
+    {
+        public long InitialState => 0;
+
+        public int MaxFeatureLevel => level;
+
+        public ISerializer<long> StateSerializer => this;
+
+        public ISerializer<long> CommandSerializer => this;
+
+        public ISerializer<int> ResultSerializer { get; } = new SystemTextJsonSerializer<int>();
+
+        public long UpgradeState(long state, int featureLevel) => featureLevel == 2 ? 100 * state : state / 100;
+
+        public (long State, int Result) Apply(long state, long command, ApplyContext context) => (command, context.FeatureLevel);
+
+        public void Serialize(long value, IBufferWriter<byte> writer) => writer.Write([(byte)value]);
+
+        public long Deserialize(ReadOnlyMemory<byte> bytes) => bytes.Span[0];
     }
 
     private sealed class Names(int level) : JsonStateMachine<string, string, int>

@@ -104,17 +104,17 @@ public sealed class StateMachineWorkerTests
     [Fact]
     public void Digest_is_computed_in_the_background_for_the_latest_check_only()
     {
-        var (background, digests) = (new TestScheduler(), new List<(ulong, ulong)>());
+        var (background, digests) = (new TestScheduler(), new List<Input>());
         var worker = StateMachineWorker.Create(
-            ListStateMachine.Instance, new InMemoryStorage(), requests, states, ImmediateScheduler.Instance, background);
-        using var subscription = worker.Run(workItems).OfType<Input.DigestComputed>()
-            .Subscribe(input => digests.Add((input.Digest.Index.Value, input.Digest.Value)));
+            ListStateMachine.Instance, new InMemoryStorage(), requests, states, ImmediateScheduler.Instance, background, digests.Add);
+        using var subscription = worker.Run(workItems).Subscribe();
 
         workItems.OnNext(new StateMachineWorkItem.Apply(toSeq(OpenSession.Append(Check(2)))));
         workItems.OnNext(new StateMachineWorkItem.Apply(Seq(Command(3, 1, "a"), Check(4), Command(5, 2, "b"))));
         background.Start();
 
-        Assert.Equal([(4, ValueDigest.Compute(Array("a")))], digests);
+        var digest = Assert.IsType<Input.DigestComputed>(Assert.Single(digests)).Digest;
+        Assert.Equal((4ul, ValueDigest.Compute(Array("a"))), (digest.Index.Value, digest.Value));
 
         static LogEntry Check(ulong index) => new(new(new Term(1), new LogIndex(index)), Payload.CheckState.Instance);
     }

@@ -10,8 +10,7 @@ public sealed class UpgradeDryRunsTests : IDisposable
     private readonly List<Input.UpgradeTried> results = [];
     private readonly UpgradeDryRuns dryRuns;
 
-    public UpgradeDryRunsTests() =>
-        dryRuns = new(background, clock, () => new(new TimeSpan(clock.Clock)), input => results.Add((Input.UpgradeTried)input));
+    public UpgradeDryRunsTests() => dryRuns = new(background, clock, input => results.Add((Input.UpgradeTried)input));
 
     public void Dispose() => dryRuns.Dispose();
 

@@ -40,8 +40,8 @@ internal static class GeneratedInputs
         Gen.Select(GeneratedMessages.Request, Node, (request, target) => (Input)new Input.TransferLeadership(request, target)),
         Gen.Select(GeneratedMessages.Index, Gen.ULong, Gen.ULong, (index, schema, value) =>
             (Input)new Input.DigestComputed(new StateDigest(index, schema, value))),
-        Gen.Select(GeneratedMessages.Index, Gen.Int.Array[0, 3], Gen.ULong, (index, names, value) =>
-            (Input)new Input.ReplayDigestComputed(new(new(new(1), index), Seq1(new PartDigest("locks", names.ToValueList(), value))))),
+        Gen.Select(GeneratedMessages.Index, Gen.ULong, Gen.ULong, Gen.ULong, (index, schema, value, data) =>
+            (Input)new Input.ReplayDigestComputed(new(new(new(1), index), Seq1(new PartDigest("locks", schema, value, data))))),
         Gen.Select(Gen.Enum<StateMachineLoad>(), Gen.Bool, Gen.ULong, (load, isSaturated, index) =>
             (Input)new Input.StateMachineMeasured(new(load, isSaturated, isSaturated ? None : Some(new StalledWork(new(index), "work"))))),
         Gen.String[Gen.Char.AlphaNumeric].Select(text => (Input)new Input.ObserverFailed("Role", text)),

@@ -18,7 +18,7 @@ internal sealed class AlarmCheck
 
     private static bool IsUnexpected(Alarm alarm, NodeState node, SwarmPlan plan) => alarm.Kind.Name switch
     {
-        nameof(AlarmKind.StateDiverged) or nameof(AlarmKind.UpgradeFailed) => true,
+        nameof(AlarmKind.StateDiverged) or nameof(AlarmKind.UpgradeFailed) or nameof(AlarmKind.ReplayDiffers) => true,
 
         // An operator may add a node with the old program after the level has risen.
         nameof(AlarmKind.ApplyStopped) => !FeatureLevels.IsTooOld(node, node.Self) && !SimulatedStorage.IsCausedByDamage(alarm),

@@ -11,8 +11,8 @@ namespace RxRaft;
 /// </remarks>
 internal static class SchemaDigest
 {
-    /// <summary>The version of the rules of <see cref="ValueDigest"/> and <see cref="PortableSchema"/>.</summary>
-    public const ulong Version = 2;
+    /// <summary>The version of the rules of <see cref="ValueDigest"/>.</summary>
+    private const ulong Version = 2;
 
     private static readonly ConcurrentDictionary<Type, ulong> Digests = new();
 
@@ -29,7 +29,7 @@ internal static class SchemaDigest
     }
 
     /// <summary>Returns the name and the number of each value.</summary>
-    public static IEnumerable<string> DescribeEnum(Type type) => Enum.GetValuesAsUnderlyingType(type).Cast<object>()
+    private static IEnumerable<string> DescribeEnum(Type type) => Enum.GetValuesAsUnderlyingType(type).Cast<object>()
         .Select(number => TextFormat.Invariant($"{Enum.GetName(type, number)}={number}"));
 
     private static ulong ComputeForDeclaration(Type type) => StableHash.Compute(type.Name + string.Concat(type.IsEnum

@@ -43,7 +43,7 @@ internal static class ValueDifference
 
         (expected, var shape) = ValueShape.Of(expected);
         (actual, var actualShape) = ValueShape.Of(actual);
-        foreach (var (name, _, read, _) in shape == actualShape ? shape.Members : [])
+        foreach (var (name, _, read) in shape == actualShape ? shape.Members : [])
             if (!AreEqual(read(expected), read(actual))) return ($".{name}", read(expected), read(actual));
         if (shape.GetItems is null || actualShape.GetItems is null) return null;
 

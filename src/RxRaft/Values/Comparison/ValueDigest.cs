@@ -25,14 +25,13 @@ internal sealed class ValueDigest
     /// <summary>After that, each collection still gets this many items, up to twice as many parts, so none hides the others.</summary>
     private const int MinSampledItems = 1_000;
 
-    public const ulong NullDigest = 0x6E756C6C_9E3779B9;
+    private const ulong NullDigest = 0x6E756C6C_9E3779B9;
 
     private readonly Purpose purpose;
     private readonly bool isCyclic;
     private readonly LargeDictionaries? dictionaries;
     private readonly Dictionary<CacheKey, (ulong Digest, CopySize Size)> cache = [];
     private readonly System.Collections.Generic.HashSet<object> deepAncestors = new(ReferenceEqualityComparer.Instance);
-    private PortableSchema? schema;
     private Frame[] frames = new Frame[4];
     private int depth;
     private long partCount;
@@ -47,9 +46,6 @@ internal sealed class ValueDigest
 
     /// <summary>Computes the digest of all that a state machine can observe, except the order of hash collections.</summary>
     public static ulong Compute(object? value) => Run(value, Purpose.Digest).Digest;
-
-    /// <summary>Computes a digest that another release of the application can compute again, given the same schema.</summary>
-    public static ulong ComputePortable(object? value, PortableSchema schema) => Run(value, Purpose.Digest, schema: schema).Digest;
 
     /// <summary>Computes a digest of the first parts of a value. It can only be compared with a later one of the same object.</summary>
     /// <returns>The digest, and whether it covers the whole value.</returns>
@@ -92,13 +88,12 @@ internal sealed class ValueDigest
     private bool SkipsItems(int readCount) =>
         purpose == Purpose.Sample && partCount > (readCount < MinSampledItems ? 2 * MaxSampledParts : MaxSampledParts);
 
-    private static (ulong Digest, ValueDigest Traversal) Run(
-        object? value, Purpose purpose, LargeDictionaries? dictionaries = null, PortableSchema? schema = null)
+    private static (ulong Digest, ValueDigest Traversal) Run(object? value, Purpose purpose, LargeDictionaries? dictionaries = null)
     {
-        var traversal = new ValueDigest(purpose, isCyclic: false, dictionaries) { schema = schema };
+        var traversal = new ValueDigest(purpose, isCyclic: false, dictionaries);
         if (traversal.Traverse(value) is { } digest) return (digest, traversal);
 
-        traversal = new(purpose, isCyclic: true) { schema = schema };
+        traversal = new(purpose, isCyclic: true);
         return (traversal.Traverse(value)!.Value, traversal);
     }
 
@@ -132,7 +127,6 @@ internal sealed class ValueDigest
         if (purpose == Purpose.Inspection) size += CopySize.Estimate(value, shape);
         if (!shape.IsImmutable) lastMutablePart = partCount;
         if (shape.GetScalarDigest is { } getDigest) return getDigest(value);
-        if (schema is not null) shape = schema.Restrict(value.GetType(), shape);
         if (isCyclic && depth == CyclicDepth) return shape.TypeDigest;
         if (shape.Kind is not null && dictionaries?.FindDigest(value) is { } shared) return shared;
         if (cache.Count > 0 && value is not ValueType && cache.TryGetValue(GetKey(value), out var cached))
@@ -207,9 +201,7 @@ internal sealed class ValueDigest
             return hasItem;
         }
 
-        public void Add(ulong part) => digest = items is null && shape.HasNamedMembers
-            ? PortableSchema.AddMember(digest, shape.Members[nextMember - 1], part)
-            : AddItem(digest, part, isOrdered: items is null || (shape.IsOrdered && !isContentOnly));
+        public void Add(ulong part) => digest = AddItem(digest, part, isOrdered: items is null || (shape.IsOrdered && !isContentOnly));
 
         public readonly ulong Complete()
         {

@@ -8,7 +8,6 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using System.Text.Json.Serialization;
 
 namespace RxRaft;
 
@@ -43,9 +42,6 @@ internal sealed class ValueShape
     /// <summary>Whether the value itself cannot be changed in place; its parts are assessed separately. False if unknown.</summary>
     public bool IsImmutable { get; private init; }
 
-    /// <summary>Whether members count by their names instead of their positions. See <see cref="PortableSchema"/>.</summary>
-    public bool HasNamedMembers { get; private init; }
-
     public static ValueShape For(Type type) => Shapes.GetOrAdd(type, Create);
 
     /// <summary>Returns the shape of a value. A read-only view is replaced by the collection behind it, which has the comparer.</summary>
@@ -54,16 +50,6 @@ internal sealed class ValueShape
         var shape = For(value.GetType());
         return shape.Kind is { IsWrapper: true } kind ? Of(kind.Unwrap(value)) : (value, shape);
     }
-
-    /// <summary>Returns a shape with only some members, and without the class and the comparer of a collection.</summary>
-    public ValueShape WithNamedMembers(Func<ValueMember, bool> isIncluded, bool keepsTypeName) => new()
-    {
-        HasNamedMembers = true,
-        Members = [.. Members.Where(isIncluded)],
-        TypeDigest = keepsTypeName ? TypeDigest : 0,
-        GetItems = GetItems,
-        IsOrdered = IsOrdered,
-    };
 
     /// <summary>Explains why a value, without its parts, would behave differently on another machine; null if it would not.</summary>
     public string? FindMachineDependence(object value) => value is DateTime { Kind: DateTimeKind.Local }
@@ -86,7 +72,7 @@ internal sealed class ValueShape
         if (ScalarDigests.Find(type) is { } digest)
             return new() { GetScalarDigest = digest, IsImmutable = IsImmutableScalar(type) };
         if (type == typeof(JsonElement) || type.IsAssignableTo(typeof(JsonNode)))
-            return new() { Members = [new("Json", type, ReadJson, "Json")] };
+            return new() { Members = [new("Json", type, ReadJson)] };
         if (type.IsAssignableTo(typeof(IEnumerable))) return CreateForCollection(type);
         if (IsOneOf(type, typeof(Memory<>), typeof(ReadOnlyMemory<>)) && type.GetMethod(nameof(Memory<>.ToArray)) is { } toArray)
             return new() { GetItems = value => (IEnumerable)toArray.Invoke(value, null)!, IsOrdered = true };
@@ -148,8 +134,7 @@ internal sealed class ValueShape
             else if (hasSameType && !isRecursive) read = value => member.Field.GetValue(value) ?? ReadProperty(member, value);
         }
 
-        var renaming = (member.Property ?? (MemberInfo)member.Field).GetCustomAttribute<JsonPropertyNameAttribute>();
-        return new(member.Name, type, read, renaming?.Name ?? member.Name);
+        return new(member.Name, type, read);
     }
 
     /// <summary>Reads the property, which has the same value whether or not its field has been filled.</summary>
@@ -179,17 +164,4 @@ internal sealed class ValueShape
 }
 
 /// <summary>A named part of a value, with the function that reads it from that value.</summary>
-internal sealed record ValueMember(string Name, Type Type, Func<object, object?> Read, string SerializedName)
-{
-    private readonly Lazy<ulong> defaultDigest = new(() => ComputeDefaultDigest(Nullable.GetUnderlyingType(Type) ?? Type));
-
-    public int NameHash { get; } = PortableSchema.Hash(SerializedName);
-
-    /// <summary>The digest of a value such as <c>0m</c> or <see cref="Guid.Empty"/>; 0 unless the type is such a struct.</summary>
-    public ulong DefaultDigest => defaultDigest.Value;
-
-    [UnconditionalSuppressMessage("Trimming", "IL2067", Justification = "The default of a struct needs no constructor.")]
-    private static ulong ComputeDefaultDigest(Type type) => type is { IsValueType: true, IsGenericType: false, Namespace: nameof(System) }
-        ? ValueDigest.Compute(RuntimeHelpers.GetUninitializedObject(type))
-        : 0;
-}
+internal sealed record ValueMember(string Name, Type Type, Func<object, object?> Read);

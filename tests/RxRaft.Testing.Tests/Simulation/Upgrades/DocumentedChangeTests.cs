@@ -11,7 +11,7 @@ namespace RxRaft.Tests;
 /// <summary>Every change that upgrades.md describes, through all its releases, with rollbacks, keys and new members.</summary>
 public sealed class DocumentedChangeTests
 {
-    private static readonly DocumentedChange[] All = [.. DocumentedChanges.Table, .. DocumentedChanges.Paragraph];
+    private static readonly DocumentedChange[] All = [.. DocumentedChanges.Table, .. DocumentedChanges.Paragraph, .. ProtobufChanges.Table];
 
     public static TheoryData<string> Names => [.. All.Select(change => change.Name)];
 
@@ -23,6 +23,7 @@ public sealed class DocumentedChangeTests
         var rows = section.Split('\n').Skip(2).TakeWhile(line => line.StartsWith('|')).Select(row => row.Split('|')[1].Trim());
 
         Assert.Equal(rows, DocumentedChanges.Table.Select(change => change.Quote).Distinct());
+        Assert.Equal(rows, ProtobufChanges.Table.Select(change => change.Quote).Distinct());
         Assert.All(
             DocumentedChanges.Paragraph, change => Assert.Contains(change.Quote, section.Replace('\n', ' '), StringComparison.Ordinal));
     }
@@ -90,6 +91,7 @@ public sealed class DocumentedChangeTests
             cluster.Events.OfType<SimulationEvent.Stepped>().SelectMany(step => step.Transition.Reasons).OfType<Reason.AlarmRaised>()
                 .Where(raised => raised.Alarm.Kind != AlarmKind.IdentityRejected)      // of a member that was removed
                 .Where(raised => raised.Alarm.Kind != AlarmKind.StateDiverged || !MayDiffer)
+                .Where(raised => raised.Alarm.Kind != AlarmKind.ReplayDiffers || !(change.DropsMember && hasRunLastRelease))
                 .Subscribe(raised => alarms.Add(raised.Alarm.Message));
             foreach (var node in Voters) Start(node, change.Releases[0]);
         }

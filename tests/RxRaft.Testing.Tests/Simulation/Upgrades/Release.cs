@@ -27,15 +27,29 @@ internal interface ICounted
 /// <param name="json">By default the default options.</param>
 internal sealed class Release<TState, TCommand, TResult>(
     TState initial, TCommand[] commands, Func<TState, TCommand, int, (TState, TResult)> apply, JsonSerializerOptions? json = null)
-    : JsonStateMachine<TState, TCommand, TResult>(json), IRelease
-    where TState : ICounted
-    where TResult : ICounted
+    : JsonStateMachine<TState, TCommand, TResult>(json), IStateMachine<TState, TCommand, TResult>, IRelease
+    where TState : notnull
+    where TResult : notnull
 {
     public (int Min, int Max) Levels { get; init; } = (1, 1);
 
     public Func<TCommand, bool> NeedsLevel2 { get; init; } = _ => false;
 
     public Func<TState, TState> Upgrade { get; init; } = state => state;
+
+    /// <summary>Reads the count of a state or a result.</summary>
+    public Func<object, long> GetCount { get; init; } = value => ((ICounted)value).GetCount();
+
+    /// <summary>Null for JSON. The types of other formats are mutable.</summary>
+    public (ISerializer<TState> States, ISerializer<TCommand> Commands, ISerializer<TResult> Results)? Format { get; init; }
+
+    ISerializer<TState> IStateMachine<TState, TCommand, TResult>.StateSerializer => Format?.States ?? StateSerializer;
+
+    ISerializer<TCommand> IStateMachine<TState, TCommand, TResult>.CommandSerializer => Format?.Commands ?? CommandSerializer;
+
+    ISerializer<TResult> IStateMachine<TState, TCommand, TResult>.ResultSerializer => Format?.Results ?? ResultSerializer;
+
+    public override bool AllowsMutableTypes => Format is not null;
 
     public override TState InitialState => initial;
 
@@ -56,9 +70,9 @@ internal sealed class Release<TState, TCommand, TResult>(
     {
         var (target, command) = (cluster.GetNode<TState, TCommand, TResult>(node), commands[number % commands.Length]);
         var request = key is null ? target.ProposeAsync(command) : target.ProposeAsync(command, key);
-        return cluster.Await(request).GetCount();
+        return GetCount(cluster.Await(request));
     }
 
     public long ReadCount(SimulatedCluster cluster, NodeId node) =>
-        cluster.Await(cluster.GetNode<TState, TCommand, TResult>(node).ReadAsync(state => state.GetCount()));
+        cluster.Await(cluster.GetNode<TState, TCommand, TResult>(node).ReadAsync(state => GetCount(state)));
 }

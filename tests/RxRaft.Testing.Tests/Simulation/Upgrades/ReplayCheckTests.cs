@@ -35,6 +35,17 @@ public sealed class ReplayCheckTests : IDisposable
     }
 
     [Fact]
+    public void Difference_without_proof_raises_an_alarm_for_an_hour_and_the_node_serves()
+    {
+        test.RestartAll(new Wallet { Compare = state => state with { ByAccount = state.ByAccount.Remove("Acme") } });
+        test.Pay(-5);
+
+        Assert.Equal((90, AlarmKind.ReplayDiffers), (test.ReadBalance(), Assert.Single(test.Main.Status.Alarms).Kind));
+        test.Cluster.RunFor(TimeSpan.FromHours(1));
+        Assert.Empty(test.Main.Status.Alarms);
+    }
+
+    [Fact]
     public void Changed_rule_of_a_part_is_noticed()
     {
         test.AddPart();

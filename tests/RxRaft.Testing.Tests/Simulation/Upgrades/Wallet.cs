@@ -20,6 +20,10 @@ internal sealed class Wallet : JsonStateMachine<Balances, Payment, int>
 
     public Func<Balances, Balances> Upgrade { get; init; } = state => state;
 
+    public Func<Balances, Balances> Compare { get; init; } = state => state;
+
+    public override object GetComparedValue(Balances state) => Compare(state);
+
     public override Balances InitialState => new(ImmutableDictionary<string, int>.Empty);
 
     public override int MinFeatureLevel => Levels.Min;
