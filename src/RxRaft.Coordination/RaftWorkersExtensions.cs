@@ -48,8 +48,8 @@ public static class RaftWorkersExtensions
         var process = provider.GetRequiredService<RaftProcess>();
         var client = provider.GetRequiredService<IRaftClient<WorkerTable, WorkerCommand, WorkerResult>>();
         var services = new WorkerServices(
-            new WorkerConnection(client, process.LeaseScheduler),
-            provider.GetRequiredKeyedService<LeaseKeeper>(WorkersPart.Instance.Name), process.LeaseScheduler,
+            new WorkerConnection(client, process.PartScheduler),
+            provider.GetRequiredKeyedService<LeaseKeeper>(WorkersPart.Instance.Name), process.PartScheduler,
             provider.GetRequiredService<IProcessEnvironment>().Network.Workers,
             provider.GetRequiredService<ILoggerFactory>().CreateExceptionSafeLogger(LogMessages.HostingCategory))
         {

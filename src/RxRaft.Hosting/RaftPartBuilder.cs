@@ -55,7 +55,7 @@ public sealed class RaftPartBuilder<TState, TCommand, TResult>
             throw new ArgumentException($"There is already an alarm '{kind}': give this one another name", nameof(kind));
 
         builder.Services.AddSingleton(services =>
-            PartAlarm.Create<TState, TCommand, TResult>(kind, part, describe, services.GetRequiredService<RaftProcess>().LeaseScheduler));
+            PartAlarm.Create<TState, TCommand, TResult>(kind, part, describe, services.GetRequiredService<RaftProcess>().PartScheduler));
         return this;
     }
 

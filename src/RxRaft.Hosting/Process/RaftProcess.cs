@@ -8,12 +8,13 @@ namespace RxRaft.Hosting;
 public sealed class RaftProcess : IDisposable
 {
     private readonly IProcessEnvironment environment;
-    private readonly Lazy<IScheduler> leaseScheduler;
+    private readonly Lazy<IScheduler> leaseScheduler, partScheduler;
 
     internal RaftProcess(IProcessEnvironment environment)
     {
         this.environment = environment;
         leaseScheduler = new(() => environment.CreateLeaseScheduler("RxRaft leases"));
+        partScheduler = new(() => environment.CreateLeaseScheduler("RxRaft parts"));
     }
 
     /// <summary>The clock and the timers for leases. It ends with the host.</summary>
@@ -22,6 +23,9 @@ public sealed class RaftProcess : IDisposable
     /// this process.
     /// </remarks>
     public IScheduler LeaseScheduler => leaseScheduler.Value;
+
+    /// <summary>Another one, for work that grows with what the process holds. A renewal must never wait behind that.</summary>
+    internal IScheduler PartScheduler => partScheduler.Value;
 
     /// <inheritdoc cref="IProcessEnvironment.Time"/>
     internal TimeProvider Time => environment.Time;
@@ -37,5 +41,6 @@ public sealed class RaftProcess : IDisposable
     void IDisposable.Dispose()
     {
         if (leaseScheduler.IsValueCreated) (LeaseScheduler as IDisposable)?.Dispose();
+        if (partScheduler.IsValueCreated) (PartScheduler as IDisposable)?.Dispose();
     }
 }

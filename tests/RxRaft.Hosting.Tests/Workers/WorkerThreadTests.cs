@@ -1,4 +1,5 @@
 using System.IO;
+using System.Reactive.Concurrency;
 using System.Reactive.Linq;
 using System.Reactive.Subjects;
 using System.Threading;
@@ -66,6 +67,21 @@ public sealed class WorkerThreadTests : IDisposable
             if (!starting.IsSet) starting.Signal();
             return subscription;
         });
+    }
+
+    [Fact]
+    public async Task Lease_does_not_wait_behind_the_replies_and_timers_of_the_workers()
+    {
+        using var node = await StartAsync(services => services.AddRaft(ConfigureNode));
+        using var client = await StartAsync(services => services.AddRaftClient(ConfigureClient));
+        var services = client.Services.GetRequiredService<RaftWorkers>().Services;
+        var opened = new TaskCompletionSource();
+        services.Scheduler.Schedule(() => opened.Task.Wait(2 * MaxWait));
+
+        using var claim = services.Leases.Add(onHeld: _ => { }, onLost: _ => { });
+
+        await claim.WaitForLeaseAsync(CancellationToken.None).WaitAsync(MaxWait);
+        opened.SetResult();
     }
 
     [Fact]

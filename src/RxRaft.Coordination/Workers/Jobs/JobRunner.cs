@@ -60,7 +60,7 @@ internal sealed class JobRunner(
         {
             var advance = new WorkerCommand.AdvanceJob(owner, definition, process.WallClock - hostStart, CreateCalendar(position));
             var answer = await Propose(advance).ToTask(stop).ConfigureAwait(false);
-            await Task.Yield();     // the job must not run on the thread that renews the lease
+            await Task.Yield();     // the job must not run on the thread that all jobs of this process share
             if (answer is not null) context.ReportProgress();
             if (answer?.CreateRun() is { } run) answer = await AttemptAsync(run, answer.Run!.Error, context, stop).ConfigureAwait(false);
 
