@@ -29,6 +29,8 @@ internal sealed record CertificateUsage(string Name, string Oid, string Purpose)
         if (!Enum.IsDefined(tls.MinimumVersion))
             return $"{nameof(tls.MinimumVersion)} of TLS is {tls.MinimumVersion}: it must be {TlsVersion.Tls12} or {TlsVersion.Tls13}";
 
+        if (FindMissingRoot(tls) is { } rootless) return rootless;
+
         var missing = usages.Select(usage => usage.FindMissing(tls)).OfType<string>().ToList();
         if (missing.Count == 0) return Optional(FindNewHandshakeProblem(tls, isServer: usages.Contains(Server)));
 
@@ -51,6 +53,20 @@ internal sealed record CertificateUsage(string Name, string Oid, string Purpose)
 
     private static string DescribeUnusable(TlsOptions tls, string problem) =>
         $"The certificate {NodeCertificate.DescribeCertificate(tls.LoadedCertificate)} is unusable: {problem}";
+
+    /// <remarks>.NET trusts a chain only if it ends in a root. So all nodes would start, and then reject each other.</remarks>
+    private static string? FindMissingRoot(TlsOptions tls)
+    {
+        using var chain = new X509Chain { ChainPolicy = tls.CreateOfflineChainPolicy() };
+        chain.ChainPolicy.ExtraStore.AddRange(tls.IntermediateCertificates);
+        if (chain.Build(tls.LoadedCertificate) || !chain.ChainStatus.Any(status => status.Status == X509ChainStatusFlags.PartialChain))
+            return null;
+
+        return chain.ChainElements.Select(element => element.Certificate).FirstOrDefault(tls.CertificateAuthorities.Contains) is { } listed
+            ? $"The trusted authority {NodeCertificate.DescribeCertificate(listed)} is an intermediate one, and its root is missing: "
+                + $"add that root to the file at {nameof(tls.CertificateAuthorityPath)}, or to {nameof(tls.CertificateAuthorities)}"
+            : null;
+    }
 
     /// <summary>Lets the certificate shake hands with itself, because only the TLS library knows which keys it accepts.</summary>
     /// <remarks>It uses any version that the system has. That says nothing about a client, which may have more than a server.</remarks>

@@ -24,6 +24,19 @@ public sealed class CertificateUsageTests
         GetStartFailure(CreateTlsOptions(S1, CreateAuthority("web", onlyFor: CertificateUsage.Server))));
 
     [Fact]
+    public void Node_does_not_start_with_an_intermediate_authority_whose_root_is_missing()
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        var request = new CertificateRequest("CN=issuing", key, HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
+        using var issued = request.Create(TrustedAuthority, DateTimeOffset.UtcNow.AddDays(-9), DateTimeOffset.UtcNow.AddDays(9), [1]);
+        var tls = CreateTlsOptions(S1, issued.CopyWithPrivateKey(key));
+
+        Assert.Matches("CN=issuing .* is an intermediate one, and its root is missing", GetStartFailure(tls));
+        Assert.Empty((tls with { CertificateAuthorities = [issued, TrustedAuthority] }).FindProblems(TestClusterId, S1));
+    }
+
+    [Fact]
     public void Node_does_not_start_with_a_key_that_TLS_refuses()
     {
         if (!OperatingSystem.IsLinux()) return;
