@@ -91,6 +91,44 @@ public sealed class AccessTests : IAsyncLifetime
         (await RunAsAsync("ada", "settings", "undo")).Succeeds("Undid revision 1");
     }
 
+    [Theory]
+    [InlineData("guest", false), InlineData("shop", true)]
+    public async Task Client_that_leaks_connections_does_not_shut_out_another_name(string name, bool fillsNode)
+    {
+        var node = (await StartNodeAsync([.. Secured, "Transport:MaxClients=10"])).GetRequiredService<RaftNode>();
+        var leaked = Enumerable.Range(0, 11).Select(_ => RaftClient.Connect(GetOptions(name), new Flags())).ToList();
+        await WaitForLogAsync(fillsNode ? "most of them of the client 'shop'" : "'guest' has no permissions");
+
+        await using var ada = RaftClient.Connect(GetOptions("ada"), new Flags());
+        await ada.ProposeAsync(new("a", true));
+
+        Assert.Equal(fillsNode, node.Status.Alarms.Any(alarm => alarm.Kind == AlarmKind.ClientLimitReached));
+        foreach (var client in leaked) await client.DisposeAsync();
+    }
+
+    [Theory]
+    [InlineData("MaxObservers"), InlineData("MaxFeedSubscribers")]
+    public async Task Client_that_leaks_subscriptions_shuts_out_neither_another_name_nor_the_node(string limit)
+    {
+        var node = await StartNodeAsync([.. Secured, $"Limits:{limit}=10"]);
+        await using var shop = RaftClient.Connect(GetOptions("shop"), new Flags());
+        await using var ada = RaftClient.Connect(GetOptions("ada"), new Flags());
+        await ada.ProposeAsync(new("a", true));
+
+        using var leaked = new CompositeDisposable(Enumerable.Range(0, 11).Select(_ => Watch(shop).Subscribe(_ => { }, _ => { })));
+
+        await WaitForLogAsync("ClientLimitReached");
+        Assert.Contains("most of them of the client 'shop'", Log);
+        await Watch(ada).FirstAsync().Timeout(Replicas.MaxWait);
+        await Watch(Resolve(ada)).FirstAsync().Timeout(Replicas.MaxWait);
+
+        IObservable<bool> Watch<TState, TCommand, TResult>(IRaftClient<TState, TCommand, TResult> client) =>
+            limit == "MaxObservers" ? client.States.Select(_ => true) : client.ObserveChanges().Select(_ => true);
+
+        IRaftClient<TState, TCommand, TResult> Resolve<TState, TCommand, TResult>(IRaftClient<TState, TCommand, TResult> sameTypes) =>
+            node.GetRequiredService<IRaftClient<TState, TCommand, TResult>>();
+    }
+
     [Fact]
     public async Task Changes_are_logged_with_the_name_from_the_certificate_and_without_values()
     {

@@ -176,13 +176,20 @@ public sealed record AlarmKind(string Name)
     /// <remarks>Replace this node like one with a lost disk, before you restart any other.</remarks>
     public static readonly AlarmKind LogDamaged = new(nameof(LogDamaged));
 
+    /// <summary>Within the last minute, the node has refused a remote client because the named limit was reached.</summary>
+    /// <remarks>
+    /// Correct the client that the message names, if it leaks clients or subscriptions. Otherwise raise the limit. Each other client name
+    /// can still have a tenth of the connections, observers and subscribers.
+    /// </remarks>
+    public static readonly AlarmKind ClientLimitReached = new(nameof(ClientLimitReached));
+
     /// <summary>The kinds above, which every node can raise.</summary>
     internal static readonly Seq<AlarmKind> BuiltIn = new[]
     {
         IdentityRejected, SnapshotFailed, StateDiverged, ApplyStopped, StateMachineStalled, UpgradeFailed, LowDiskSpace,
         IncomingSnapshotDropped, TimerStuck, WallClockDisagrees, OutboxStuck, OutboxPaused, RestoreUnconfirmed, CertificateRefused,
         CertificateExpiring, MemberUnreachable, NoLeaderWork, LeaderWorkFailing, LeaderWorkStuck, TimeoutsTooShort, WritesStalled,
-        SnapshotDamaged, LogDamaged, ReplayDiffers,
+        SnapshotDamaged, LogDamaged, ReplayDiffers, ClientLimitReached,
     }.AsSeq();
 
     /// <summary>Returns the name.</summary>

@@ -10,10 +10,11 @@ internal static class FeedAdmission
     }
 
     /// <exception cref="RaftRequestException">The node has all the subscribers that it may have.</exception>
-    public static void CheckCount(int subscribers, Limits limits)
+    public static void Take(SharedLimit subscribers, Share share)
     {
-        if (subscribers >= limits.MaxFeedSubscribers)
-            throw CreateRefusal(TextFormat.Invariant($"it has {subscribers}: end unused subscriptions, or raise MaxFeedSubscribers"));
+        if (!subscribers.TryTake(share))
+            throw CreateRefusal(TextFormat.Invariant(
+                $"it has {subscribers.Limit}, {subscribers.DescribeLargest()}: end unused subscriptions, or raise MaxFeedSubscribers"));
     }
 
     private static RaftRequestException CreateRefusal(string reason) =>

@@ -22,6 +22,7 @@ internal sealed class FeedConfirmations(
 
     private readonly Lock gate = new();
     private volatile FeedConfirmation? latest;
+    private SharedLimit? subscribers;
     private long lastStarted;
     private long lastWanted;
     private int subscriberCount;
@@ -35,13 +36,13 @@ internal sealed class FeedConfirmations(
 
     /// <returns>The number of the first read that begins after this call.</returns>
     /// <exception cref="RaftRequestException">There are too many subscribers.</exception>
-    public long AddSubscriber()
+    public long AddSubscriber(Share share)
     {
         long next;
         bool isPlanned;
         lock (gate)
         {
-            FeedAdmission.CheckCount(subscriberCount, node.State.Options.Limits);
+            FeedAdmission.Take(subscribers ??= new(node.State.Options.Limits.MaxFeedSubscribers), share);
             subscriberCount++;
             next = lastStarted + 1;
             isPlanned = isReading || lastWanted == next;
@@ -52,8 +53,9 @@ internal sealed class FeedConfirmations(
         return next;
     }
 
-    public void RemoveSubscriber()
+    public void RemoveSubscriber(Share share)
     {
+        subscribers!.Return(share);
         lock (gate) subscriberCount--;
     }
 

@@ -19,6 +19,7 @@ internal sealed record FeedPage<TState, TCommand, TResult>(
 internal sealed class FeedCursor<TState, TCommand, TResult> : IDisposable
 {
     private readonly NodeFeed<TState, TCommand, TResult> feed;
+    private readonly Share share;
     private readonly long firstConfirmation;
     private readonly FilterIndex<TState, TCommand, TResult>.Subscriber? index;
     private (LogPosition Entry, TState State) start;
@@ -33,14 +34,16 @@ internal sealed class FeedCursor<TState, TCommand, TResult> : IDisposable
     /// <param name="feed">The feed.</param>
     /// <param name="after">Null to begin with the state that the node has now.</param>
     /// <param name="filter">If it has keys, the cursor skips the commands of other keys wherever they are indexed.</param>
+    /// <param name="share">What it takes of <see cref="Limits.MaxFeedSubscribers"/>.</param>
     /// <exception cref="RaftRequestException">There is no room for another subscriber.</exception>
-    public FeedCursor(NodeFeed<TState, TCommand, TResult> feed, FeedPosition? after, BoundFilter<TState, TCommand, TResult>? filter)
+    public FeedCursor(
+        NodeFeed<TState, TCommand, TResult> feed, FeedPosition? after, BoundFilter<TState, TCommand, TResult>? filter, Share share)
     {
         FeedAdmission.CheckProcess(feed.Observers.FindShortage);
-        this.feed = feed;
+        (this.feed, this.share) = (feed, share);
         Position = after;
         if (after is null) start = feed.Window.Latest;
-        firstConfirmation = feed.Confirmations.AddSubscriber();
+        firstConfirmation = feed.Confirmations.AddSubscriber(share);
         if (filter?.Keyed is var (key, getKeys)) index = feed.GetIndex(getKeys).Subscribe(key);
     }
 
@@ -84,7 +87,7 @@ internal sealed class FeedCursor<TState, TCommand, TResult> : IDisposable
     {
         if (Interlocked.Exchange(ref isDisposed, true)) return;
 
-        feed.Confirmations.RemoveSubscriber();
+        feed.Confirmations.RemoveSubscriber(share);
         index?.Dispose();
         if (waiter is { } action) feed.Signal.Cancel(action);
     }

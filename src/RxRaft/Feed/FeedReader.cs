@@ -3,15 +3,17 @@ namespace RxRaft;
 /// <summary>Walks through the pages of a cursor and their commands, with a filter: for a local or a remote subscriber.</summary>
 /// <remarks>One call at a time. After <see cref="ReadPage"/>, take the page's item, or else its commands one by one.</remarks>
 /// <param name="filter">Null for the whole feed.</param>
+/// <param name="share">Null for a local subscriber.</param>
 internal sealed class FeedReader<TState, TCommand, TResult>(
-    NodeFeed<TState, TCommand, TResult> feed, FeedPosition? after, BoundFilter<TState, TCommand, TResult>? filter) : IDisposable
+    NodeFeed<TState, TCommand, TResult> feed, FeedPosition? after, BoundFilter<TState, TCommand, TResult>? filter, Share? share = null)
+    : IDisposable
 {
     private FeedPage<TState, TCommand, TResult>? page;      // only while it has commands left: a state must not stay in memory
     private int nextCommand;
     private bool wasDecoded;
     private TCommand? filtered;                             // the command that the filter has seen last
 
-    public FeedCursor<TState, TCommand, TResult> Cursor { get; } = new(feed, after, filter);
+    public FeedCursor<TState, TCommand, TResult> Cursor { get; } = new(feed, after, filter, share ?? Share.OfNode);
 
     public bool HasFilter => filter is not null;
 

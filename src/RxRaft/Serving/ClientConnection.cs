@@ -61,6 +61,9 @@ internal sealed class ClientConnection : IDisposable
         ended.Dispose();
     }
 
+    private static bool IsLackOfRoom(RejectionCause cause) =>
+        cause is RejectionCause.TooManySubscribers or RejectionCause.TooManyIdempotencyKeys or RejectionCause.TooManyStreams;
+
     private void Start()
     {
         connection.WhenClosed(_ => Dispose());
@@ -238,6 +241,7 @@ internal sealed class ClientConnection : IDisposable
     {
         var reply = queued.Create();
         reply?.Id = queued.Id;
+        if (reply?.Rejected is { } refusal && IsLackOfRoom((RejectionCause)refusal.Cause)) access.OnLimitReached(refusal.Reason);
         if (queued.Cost > 0) ReturnCredits(queued.Cost);
         return reply;
     }

@@ -14,6 +14,9 @@ internal sealed class ClientSubscriptions(IEventLoop loop, Func<MessageLane<Queu
 {
     private const int MaxFeeds = 4_096, MaxMebibytes = 16;
 
+    /// <summary>So many bytes of a request count as one more observer or subscriber. So their limits also bound the memory.</summary>
+    private const int BytesPerObserver = 1 << 10, BytesPerSubscriber = 16 << 10;
+
     private readonly Dictionary<ulong, Entry> entries = [];
     private readonly Dictionary<IRequestHandler, PartShare> shares = [];
     private readonly MessageLane<QueuedReply> feeds = createLane();
@@ -31,7 +34,7 @@ internal sealed class ClientSubscriptions(IEventLoop loop, Func<MessageLane<Queu
     {
         var share = shares.GetValueOrDefault(scope.Handler) ?? (shares[scope.Handler] = new());
         var bytes = request.CalculateSize();
-        var started = FindRefusal(request, share.Bytes + bytes) is { } refusal ? refusal : Start(scope, request, share);
+        var started = FindRefusal(request, share.Bytes + bytes) is { } refusal ? refusal : Start(scope, request, share, bytes);
         if (started.Case is not IDisposable sender)
         {
             target.Reject((Rejected)started);
@@ -74,18 +77,24 @@ internal sealed class ClientSubscriptions(IEventLoop loop, Func<MessageLane<Queu
             new(RejectionCause.TooManySubscribers, $"a client may have {limit}: dispose of unused ones, or use several clients");
     }
 
-    private Either<Rejected, IDisposable> Start(RequestScope scope, Request request, PartShare share)
+    private Either<Rejected, IDisposable> Start(RequestScope scope, Request request, PartShare share, int bytes)
     {
         if (request.Observe is { } query)
         {
             var values = share.Lanes.GetValueOrDefault(query.Name) ?? createLane();
-            var observation = scope.Handler.Observe(query, scope.Client, new(new(values, request.Id, Cost: 0), unsentValues, RemoveLater));
+            var target = new ValueOutput(new(values, request.Id, Cost: 0), unsentValues, RemoveLater) { Share = Weigh(BytesPerObserver) };
+            var observation = scope.Handler.Observe(query, scope.Client, target);
             if (observation.IsRight) share.Lanes.TryAdd(query.Name, values);
             return observation;
         }
 
-        var output = new FeedOutput(new ReplyTarget(feeds, request.Id, Cost: 0).Send, states, FeedBuffer, loop);
+        var output = new FeedOutput(new ReplyTarget(feeds, request.Id, Cost: 0).Send, states, FeedBuffer, loop)
+        {
+            Share = Weigh(BytesPerSubscriber),
+        };
         return scope.Handler.Subscribe(request.Subscribe, scope.Client, output).Map(IDisposable (sender) => sender);
+
+        Share Weigh(int unit) => scope.Access.Share with { Amount = 1 + bytes / unit };
     }
 
     private readonly record struct Entry(IDisposable Sender, PartShare Share, int Bytes);

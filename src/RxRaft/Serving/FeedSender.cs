@@ -17,7 +17,10 @@ internal interface IFeedSender : IDisposable
 /// <param name="States">Shared by all subscriptions of the connection.</param>
 /// <param name="Buffer">Shared too. A turn may use it, also for its reply: that is serialized before the next turn.</param>
 /// <param name="Loop">Has the clock.</param>
-internal sealed record FeedOutput(Action<Func<Reply?>> QueueTurn, StateEncoder States, SendBuffer Buffer, IEventLoop Loop);
+internal sealed record FeedOutput(Action<Func<Reply?>> QueueTurn, StateEncoder States, SendBuffer Buffer, IEventLoop Loop)
+{
+    public Share Share { get; init; } = Share.OfNode;
+}
 
 /// <summary>What all subscriptions of a node share.</summary>
 internal sealed record FeedSource<TState, TCommand, TResult>(
@@ -60,7 +63,7 @@ internal sealed class FeedSender<TState, TCommand, TResult> : IFeedSender
         (this.source, this.output, this.findRejection) = (source, output, findRejection);
         allowsReset = request.AcceptsReset;
         lastSentAt = output.Loop.Time;
-        reader = new(source.Feed, request.After?.ToFeedPosition(), filter);
+        reader = new(source.Feed, request.After?.ToFeedPosition(), filter, output.Share);
     }
 
     public void Grant(uint messages)

@@ -41,7 +41,8 @@ internal sealed class QueryHandler<TState, TCommand, TResult>(
         return (isWholeState ? WholeState : node.Queries.Find(new(query.Name, argument))).Bind(offered =>
         {
             var sender = new ValueSender<TState, TCommand, TResult>(machine, offered.Name, client, output);
-            return node.LiveQueries.Subscribe(offered, new(argument, sender) { MaxFrameBytes = machine.MaxFrameBytes }, FirstRead);
+            var subscription = new QuerySubscription(argument, sender) { MaxFrameBytes = machine.MaxFrameBytes, Share = output.Share };
+            return node.LiveQueries.Subscribe(offered, subscription, FirstRead);
         });
     }
 

@@ -6,7 +6,10 @@ namespace RxRaft;
 /// <summary>What a connection offers to one of its observations.</summary>
 /// <param name="Target">Takes any number of replies.</param>
 /// <param name="OnEnded">Gets the id of the request, when its last reply is sent.</param>
-internal readonly record struct ValueOutput(ReplyTarget Target, UnsentValues Unsent, Action<ulong> OnEnded);
+internal readonly record struct ValueOutput(ReplyTarget Target, UnsentValues Unsent, Action<ulong> OnEnded)
+{
+    public Share Share { get; init; } = Share.OfNode;
+}
 
 /// <summary>Limits the memory of the large values that wait for one connection. Thread-safe.</summary>
 /// <remarks>Otherwise a client that has stopped reading could hold a frame for each of its observers.</remarks>

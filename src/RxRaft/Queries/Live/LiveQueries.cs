@@ -31,17 +31,16 @@ internal sealed class LiveQueries<TState, TCommand, TResult>
 
     private readonly Lock gate = new();
     private readonly LiveQueryServices<TState, TCommand, TResult> services;
-    private readonly int maxObservers;
+    private readonly SharedLimit observers;
     private readonly Subject<AppliedState<TState>> states = new();
     private readonly Dictionary<RaftQuery, LiveQuery<TState, TCommand, TResult>> queries = new(ReferenceEqualityComparer.Instance);
     private readonly Dictionary<string, QueryCounters> counters = [];
     private volatile bool hasQueries;
     private bool hasEnded;
-    private int observerCount;
 
     public LiveQueries(LiveQueryServices<TState, TCommand, TResult> services, int maxObservers)
     {
-        (this.services, this.maxObservers) = (services, maxObservers);
+        (this.services, observers) = (services, new(maxObservers));
 
         // Real threads may offer their states in any order. In virtual time, observers get every state.
         var scheduler = services.CreateScheduler();
@@ -73,9 +72,10 @@ internal sealed class LiveQueries<TState, TCommand, TResult>
     /// <returns>The subscription, which counts against the limit until it is disposed of.</returns>
     public Either<RequestOutcome.Rejected, IDisposable> Subscribe(RaftQuery query, QuerySubscription subscription, SharedRead read)
     {
-        if (TryCountObserver(query) is not { } counted)
+        if (TryCountObserver(query, subscription.Share) is not { } counted)
             return new RequestOutcome.Rejected(RejectionCause.TooManySubscribers, TextFormat.Invariant(
-                $"{services.Table.Node} has {maxObservers} observers: dispose of unused subscriptions, or raise Limits:MaxObservers"));
+                $"{services.Table.Node} has {observers.Limit} observers, {observers.DescribeLargest()}: ")
+                + "dispose of unused subscriptions, or raise Limits:MaxObservers");
 
         var joined = new SingleAssignmentDisposable();
         var wait = read.Join(outcome => outcome.Accept(
@@ -83,22 +83,18 @@ internal sealed class LiveQueries<TState, TCommand, TResult>
         return Right<IDisposable>(StableCompositeDisposable.Create(counted, StableCompositeDisposable.Create(wait, joined)));
     }
 
-    private IDisposable? TryCountObserver(RaftQuery query)
+    private IDisposable? TryCountObserver(RaftQuery query, Share share)
     {
-        lock (gate)
+        if (!observers.TryTake(share)) return null;
+
+        QueryCounters own;
+        lock (gate) own = FindCounters(query);
+        own.AddObservers(1);
+        return Disposable.Create((Limit: observers, Share: share, Counters: own), static counted =>
         {
-            if (observerCount >= maxObservers) return null;
-
-            var own = FindCounters(query);
-            CountObservers(own, 1);
-            return Disposable.Create((Owner: this, Counters: own), static counted => counted.Owner.CountObservers(counted.Counters, -1));
-        }
-    }
-
-    private void CountObservers(QueryCounters own, int change)
-    {
-        Interlocked.Add(ref observerCount, change);
-        own.AddObservers(change);
+            counted.Limit.Return(counted.Share);
+            counted.Counters.AddObservers(-1);
+        });
     }
 
     private QueryCounters FindCounters(RaftQuery query)

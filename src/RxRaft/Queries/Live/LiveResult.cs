@@ -98,6 +98,8 @@ internal sealed class QuerySubscription(ReadOnlyMemory<byte> argument, IObserver
     /// <summary>The limit of a remote observer's connection.</summary>
     public int MaxFrameBytes { get; init; } = int.MaxValue;
 
+    public Share Share { get; init; } = Share.OfNode;
+
     /// <summary>Its first state must not be older.</summary>
     public LogIndex FirstIndex { get; set; }
 }

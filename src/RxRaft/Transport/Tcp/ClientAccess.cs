@@ -15,8 +15,18 @@ internal sealed class ClientAccess(string? name, ClientPermissions? permissions,
 
     public string? Name => name;
 
+    /// <summary>Counts as one owner of what the clients share. Without TLS, that is all of them.</summary>
+    public Share Share { get; } = GetShare(name, permissions);
+
+    /// <summary>Gets the reason when a request is refused because the node or the cluster has no room, on any thread.</summary>
+    public Action<string> OnLimitReached { get; init; } = _ => { };
+
     /// <summary>Whether the client has created an id of a holder or a member.</summary>
     public Func<Guid, bool> Owns { get; } = ids.Contains;
+
+    public static Share GetShare(string? name, ClientPermissions? permissions) =>
+        new(permissions is { AllowsNothing: true } ? "clients without permissions"
+            : name is null ? "remote clients" : $"the client '{name}'");
 
     /// <returns>Null if the client has the permission.</returns>
     public RequestOutcome.Rejected? Check(string part, bool isWrite)

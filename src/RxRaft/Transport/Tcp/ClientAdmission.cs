@@ -19,7 +19,13 @@ internal sealed class ClientAdmission(TransportContext context)
     /// <summary>How long after the start of the node <c>ServeClients</c> may still be on its way, even on a busy machine.</summary>
     private static readonly TimeSpan StartTime = TimeSpan.FromSeconds(5);
 
+    private static readonly TimeSpan AlarmTime = TimeSpan.FromMinutes(1);
+
+    private readonly SharedLimit slots = new(context.Options.MaxClients);
     private ImmutableList<Client> connected = [];
+
+    /// <summary>Null while there is no alarm.</summary>
+    private MonotonicTime? alarmEnd;
 
     /// <summary>Begins to serve a connection, on the loop of that connection. Null while the node serves no clients.</summary>
     public Action<Connection, ClientVersion, ClientAccess>? Handler { get; set; }
@@ -60,12 +66,21 @@ internal sealed class ClientAdmission(TransportContext context)
             return IsHandlerPromised || context.Loop.Time < StartDeadline
                 ? Reject(ConnectionRejectionReason.NodeStarting, $"{self} is starting")
                 : Reject(ConnectionRejectionReason.ClientNotServed, $"{self} serves no remote clients: call ServeClients there");
-        if (context.Network.FindShortage(Headroom.ForNode) is { } shortage)
-            return Reject(ConnectionRejectionReason.TooManyClients, $"At {self}, {shortage}");
-        if (Count >= Options.MaxClients)
-            return Reject(ConnectionRejectionReason.TooManyClients, TextFormat.Invariant(
-                $"{self} already has {Options.MaxClients} clients: use one client per process, or raise MaxClients"));
-        return result;
+
+        // A client without permissions is admitted only to learn that, so it must not take the room of others.
+        var (owner, permissions) = Identify(certificate);
+        var share = ClientAccess.GetShare(owner, permissions);
+        if (permissions is { AllowsNothing: true } && slots.GetAmount(share.Owner) >= Math.Max(1, slots.Reserve))
+            return Reject(ConnectionRejectionReason.TooManyClients, $"The client '{owner}' has no permissions: add it to Clients");
+
+        var obstacle = context.Network.FindShortage(Headroom.ForNode) is { } shortage ? $"At {self}, {shortage}"
+            : slots.Fits(share) ? null
+            : TextFormat.Invariant($"{self} already has {Options.MaxClients} clients, {slots.DescribeLargest()}: ")
+                + "use one client per process, or raise MaxClients";
+        if (obstacle is null) return result;
+
+        RaiseAlarm(obstacle);
+        return Reject(ConnectionRejectionReason.TooManyClients, obstacle);
 
         static HandshakeResult Reject(ConnectionRejectionReason reason, string detail) => new HandshakeResult.Rejected(reason, detail);
     }
@@ -75,8 +90,9 @@ internal sealed class ClientAdmission(TransportContext context)
     {
         var version = ClientVersion.FromProto(hello.ClientVersion ?? new());
         var access = CreateAccess(connection.Socket, hello);
-        var (client, serve) = (new Client(connection, version), Handler!);
+        var (client, serve) = (new Client(connection, version, access.Share), Handler!);
         connection.Loop = SelectLoop();
+        slots.TryTake(client.Share);        // Evaluate has just found room
         connected = connected.Add(client);
         connection.WriteControl(Handshake.EncodeWithPreface(Proto.Kind.Welcome, new Proto.Welcome
         {
@@ -102,11 +118,43 @@ internal sealed class ClientAdmission(TransportContext context)
         foreach (var client in connected) Remove(client, reason);
     }
 
+    /// <returns>No name without TLS, and no permissions if the node restricts no client.</returns>
+    private (string? Name, ClientPermissions? Permissions) Identify(IRemoteCertificate? certificate)
+    {
+        var owner = certificate?.FindOwner();
+        return (owner?.Name, Options.Clients.Count == 0 ? null : ClientPermissions.Find(Options.Clients, owner));
+    }
+
     private ClientAccess CreateAccess(ISocket socket, Proto.Hello hello)
     {
-        var (owner, address) = (socket.Certificate?.FindOwner(), socket.RemoteEndPoint);
-        var permissions = Options.Clients.Count == 0 ? null : ClientPermissions.Find(Options.Clients, owner);
-        return new(owner?.Name, permissions, new(hello.ClientSecret.Memory), reason => OnRefused(address, reason));
+        var ((name, permissions), address) = (Identify(socket.Certificate), socket.RemoteEndPoint);
+        return new(name, permissions, new(hello.ClientSecret.Memory), reason => OnRefused(address, reason))
+        {
+            OnLimitReached = reason => context.Loop.Schedule(() => RaiseAlarm(reason)),
+        };
+    }
+
+    /// <remarks>It keeps its first message, because each new one would be logged.</remarks>
+    private void RaiseAlarm(string reason)
+    {
+        var isNew = alarmEnd is null;
+        alarmEnd = context.Loop.Time + AlarmTime;
+        if (!isNew) return;
+
+        context.Monitor.SetAlarm(AlarmKind.ClientLimitReached, $"A remote client was refused: {reason}");
+        EndAlarmWhenDue();
+    }
+
+    private void EndAlarmWhenDue()
+    {
+        if (alarmEnd - context.Loop.Time is { Ticks: > 0 } rest)
+        {
+            context.Loop.Schedule(rest, EndAlarmWhenDue);
+            return;
+        }
+
+        alarmEnd = null;
+        context.Monitor.SetAlarm(AlarmKind.ClientLimitReached, None);
     }
 
     /// <summary>Selects the loop with the fewest clients, or starts a new one, up to the limit.</summary>
@@ -119,6 +167,7 @@ internal sealed class ClientAdmission(TransportContext context)
 
     private void Remove(Client client, Exception reason)
     {
+        if (connected.Contains(client)) slots.Return(client.Share);
         connected = connected.Remove(client);
         context.Monitor.ReportIfRejected(client.Connection.Socket.RemoteEndPoint, peer: None, reason);
 
@@ -126,5 +175,5 @@ internal sealed class ClientAdmission(TransportContext context)
         if (!connected.Exists(other => other.Connection.Loop == loop)) loop.Schedule(loop.Dispose);
     }
 
-    private sealed record Client(Connection Connection, ClientVersion Version);
+    private sealed record Client(Connection Connection, ClientVersion Version, Share Share);
 }

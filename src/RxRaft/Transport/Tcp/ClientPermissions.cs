@@ -19,6 +19,8 @@ public sealed record ClientPermissions
     /// <summary>Whether the client may use the server of <c>AddOperatorServer</c>, and read and change all parts.</summary>
     public bool IsOperator { get; init; }
 
+    internal bool AllowsNothing => this is { IsOperator: false, Read: [], Write: [] };
+
     internal static string GetName(string part) => part == PartLevel.Main ? Main : part;
 
     /// <remarks>The certificate of a node has all permissions, because its holder could join the cluster anyway.</remarks>

@@ -36,6 +36,7 @@ public record TcpConnectionOptions
     internal int MaxConcurrentHandshakes { get; init; } = 64;
 
     /// <summary>Maximum number of remote clients that are connected at once. Above 0. Default: 1,000.</summary>
+    /// <remarks>When it is reached, each client name may still have a tenth of it. Clients without permissions never get more.</remarks>
     public int MaxClients { get; init; } = 1_000;
 
     /// <summary>
