@@ -1,4 +1,12 @@
-# The name of the release is that of the cluster. Below, it is "raft". The manual explains the procedures, on its page "Kubernetes".
+# The manual explains the procedures, on its page "Kubernetes".
+
+# The name of the cluster, and the start of the names of its objects. Below, it is "raft". It cannot change later.
+# By default it is the name of the release. In a dependency, "-rxraft" or nameOverride is added.
+fullnameOverride: ""
+nameOverride: ""
+
+# Only for the condition of a parent chart, such as rxraft.enabled.
+enabled: true
 
 # 3, 5 or 7. Before you lower it, remove the highest nodes with `rxraft remove`.
 voters: 3
@@ -15,12 +23,19 @@ imagePullSecrets: []
 # Who may do what. A client that is not listed may do nothing. The parts are workers (also for jobs), locks, settings and main.
 #   shop: { write: [workers, locks], read: [settings] }
 #   ada: { operator: true }
+#   billing: { write: [{ own: payroll }] }      for a part of your own image
 clients: {}
 
 # The secrets raft-nodes, raft-client-chart and raft-client-NAME each have tls.crt, tls.key and ca.crt. Either you create them, or:
 certManager:
   enabled: false
   issuerRef: {}           # by default the chart creates an authority. Everybody who may use that issuer can become a node
+
+# A bundle of trusted authorities instead of each ca.crt, so that an authority can get a new key. Name a ConfigMap or a secret.
+authorities:
+  configMap: ""
+  secret: ""
+  key: ca.crt
 
 # Fixed after the first start. To grow the volumes, edit each claim.
 storage:
@@ -36,7 +51,8 @@ backup:
   className: ""
   existingClaim: ""       # instead of the claim raft-backups, which outlasts the release
 
-# The data is in the directory generation-N of each volume. Raise it with each restore, and keep it. The old data stays.
+# The data is in the directory generation-N of each volume. Raise it with each restore, and keep it. The old data stays,
+# but the voters refuse to start with it.
 generation: 1
 
 # While a file is named, the voters are stopped, and a job restores that backup into the volume of one node.
@@ -63,12 +79,20 @@ listenAddress: "[::]"
 # The port of /metrics, or of the API in your own image. The service raft-http leads to it.
 httpPort: 8080
 
+# For the jobs that back up, restore and check. Their pods also get podAnnotations and podLabels, unless these have the same keys.
+jobs:
+  annotations: {}
+  labels: {}
+  podAnnotations: {}
+  podLabels: {}
+
 # As in the specification of a pod. Further options of the nodes are variables, such as Raft__FeatureLevelLimit.
 env: []
 envFrom: []
 volumes: []
 volumeMounts: []
 podAnnotations: {}
+podLabels: {}
 nodeSelector: {}
 tolerations: []
 serviceAccountName: ""

@@ -43,6 +43,36 @@ public sealed class DisasterRecoveryTests
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
+    public async Task Older_generation_is_refused_only_after_a_restored_cluster_has_served()
+    {
+        using var hosts = new DurableHosts { Generation = 1 };
+        await hosts.Start(1, 2, 3);
+        await hosts[1].ProposeAsync("saved");
+        var backup = await hosts.Save(await hosts[1].CreateBackupAsync(Cluster));
+        await hosts[1].ProposeAsync("discarded");
+        Assert.Empty(await RestartAndRead(generation: 7));       // a typo
+        await DataDirectory.RestoreAsync(backup, Path.Combine(hosts.GetPath(1), "generation-2"), new(1), new() { SkipsProbe = true });
+        Assert.Equal(["saved", "discarded"], await RestartAndRead(generation: 1));
+
+        Assert.Equal(["saved"], await RestartAndRead(generation: 2));
+        int[] ids = [1, 2, 3];
+        foreach (var id in ids) await hosts.WaitFor(id, _ => File.Exists(Path.Combine(hosts.GetPath(id), "generation-2.restored")));
+
+        hosts.Stop(ids);
+        hosts.Generation = 1;
+        foreach (var id in ids) Assert.Contains("set it to 2", (await Assert.ThrowsAnyAsync<Exception>(() => hosts.Start(id))).Message);
+
+        async Task<string[]> RestartAndRead(int generation)
+        {
+            hosts.Stop(1, 2, 3);
+            hosts.Generation = generation;
+            await hosts.Start(1, 2, 3);
+            return [.. await hosts.ReadEverywhere()];
+        }
+    }
+
+    [Fact]
     public async Task Backup_keeps_its_snapshot_while_the_node_replaces_it()
     {
         using var hosts = await StartWithOneWrite();

@@ -1,4 +1,5 @@
 using System.IO;
+using System.Reactive.Linq;
 using System.Threading.Tasks;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;
@@ -11,6 +12,7 @@ internal sealed class SystemEnvironment(ILoggerFactory loggerFactory, IHostEnvir
     : INodeEnvironment
 {
     private readonly ILogger logger = loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory);
+    private (string Volume, int Number)? generation;
 
     public TimeProvider Time => TimeProvider.System;
 
@@ -42,13 +44,35 @@ internal sealed class SystemEnvironment(ILoggerFactory loggerFactory, IHostEnvir
         }
     }
 
-    public RaftNode StartNode(NodeStarter start, RaftNodeOptions options) => start(options);
+    public RaftNode StartNode(NodeStarter start, RaftNodeOptions options)
+    {
+        var node = start(options);
+        if (generation is var (volume, number))
+            node.Runtime.Observers.States
+                .Where(state => state is { IsVoter: true, IsServicePaused: false, LeaderId.IsSome: true })
+                .Take(1)
+                .Where(state => state.Configuration.Metadata.RestoreTerm > Term.Zero)
+                .Subscribe(_ => ObserverThreads.Instance.Run(() => MarkRestored(node.Id, volume, number)), onError: _ => { });
+        return node;
+    }
 
     private static async Task CloseAsync(Journal? journal, TcpTransport transport, Action closeStorage)
     {
         journal?.Dispose();
         await transport.DisposeAsync().ConfigureAwait(false);
         closeStorage();
+    }
+
+    private void MarkRestored(NodeId node, string volume, int number)
+    {
+        try
+        {
+            DataGenerations.MarkRestored(volume, number);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            logger.GenerationNotMarked(failure, node, number);
+        }
     }
 
     private Journal? OpenJournal(RaftOptions options, ResolvedRaftOptions resolved)
@@ -74,6 +98,12 @@ internal sealed class SystemEnvironment(ILoggerFactory loggerFactory, IHostEnvir
 
             if (!options.IsSingleNodeAssumed) logger.InMemoryStorageUsed(resolved.NodeId);
             return (new InMemoryStorage(), () => { });
+        }
+
+        if (options.DataGeneration is { } number)
+        {
+            generation = (directory, number);
+            directory = DataGenerations.Open(directory, number);
         }
 
         var storage  = FileStorage.Open(directory, resolved.Cluster, resolved.NodeId, options.Storage);

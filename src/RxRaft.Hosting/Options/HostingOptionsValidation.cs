@@ -17,7 +17,9 @@ internal static class HostingOptionsValidation
             (options.OperatorListen is { } address && PeerAddress.Parse(address) is not IPEndPoint,
                 $"{nameof(options.OperatorListen)} is '{options.OperatorListen}': write an IP address and a port, such as [::]:8000"),
             (options.DataDirectory is { Length: 0 },
-                $"{nameof(options.DataDirectory)} is '': name a directory"))
+                $"{nameof(options.DataDirectory)} is '': name a directory"),
+            (options.DataGeneration <= 0,
+                TextFormat.Invariant($"{nameof(options.DataGeneration)} is {options.DataGeneration}: it must be above 0")))
         .Filter(check => check.IsInvalid).Map(check => check.Problem)
         .ConcatStrict(Seq((nameof(options.LeadershipTransferTimeout), options.LeadershipTransferTimeout),
             ($"{nameof(options.Health)}:{nameof(options.Health.ReadTimeout)}", options.Health.ReadTimeout),

@@ -47,6 +47,12 @@ public sealed record RaftOptions : CommonNodeOptions
     public string? DataDirectory { get; set; }
 
     /// <summary>
+    /// A number N above 0, to keep the data in the subdirectory generation-N of <see cref="DataDirectory"/>. Raise it for each restore, so
+    /// that the old data stays. Once a restored cluster has served, the node refuses to start with a lower number. By default none.
+    /// </summary>
+    public int? DataGeneration { get; set; }
+
+    /// <summary>
     /// Whether the node may start without a <see cref="DataDirectory"/>, for tests. It then loses its data at a restart, and the other
     /// nodes reject it. By default false.
     /// </summary>

@@ -1,26 +1,70 @@
-{{- define "rxraft.labels" -}}
-app.kubernetes.io/name: rxraft
+{{/* The name of the cluster, and the start of the names of all objects. As a dependency, the chart must leave its parent's name free. */}}
+{{- define "rxraft.fullname" -}}
+{{ .Values.fullnameOverride | default (.Chart.IsRoot | ternary .Release.Name (printf "%s-%s" .Release.Name (include "rxraft.name" .))) }}
+{{- end }}
+
+{{- define "rxraft.name" -}}
+{{ .Values.nameOverride | default .Chart.Name }}
+{{- end }}
+
+{{- define "rxraft.selectorLabels" -}}
+app.kubernetes.io/name: {{ include "rxraft.name" . }}
 app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end }}
 
+{{- define "rxraft.labels" -}}
+{{ include "rxraft.selectorLabels" . }}
+app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
+app.kubernetes.io/managed-by: {{ .Release.Service }}
+helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | quote }}
+{{- end }}
+
 {{- define "rxraft.voterLabels" -}}
-{{ include "rxraft.labels" . }}
+{{ include "rxraft.selectorLabels" . }}
 app.kubernetes.io/component: voter
+{{- end }}
+
+{{/* The labels and annotations of a job. It takes root, and the annotations that the job needs itself. */}}
+{{- define "rxraft.jobMetadata" -}}
+labels: {{ merge (include "rxraft.labels" .root | fromYaml) .root.Values.jobs.labels | toJson }}
+annotations: {{ merge (.annotations | default dict) .root.Values.jobs.annotations | toJson }}
+{{- end }}
+
+{{/* The file with the trusted authorities. It takes root, and the start of the names of the directories. */}}
+{{- define "rxraft.authorityPath" -}}
+{{- with .root.Values.authorities }}
+{{- if or .configMap .secret }}{{ $.prefix }}authorities/{{ .key }}{{ else }}{{ $.prefix }}tls/ca.crt{{ end }}
+{{- end }}
+{{- end }}
+
+{{- define "rxraft.authorityMount" -}}
+{{- if or .Values.authorities.configMap .Values.authorities.secret -}}
+- { name: authorities, mountPath: /authorities, readOnly: true }
+{{- end }}
+{{- end }}
+
+{{- define "rxraft.authorityVolume" -}}
+{{- if .Values.authorities.configMap -}}
+- { name: authorities, configMap: { name: {{ .Values.authorities.configMap | quote }} } }
+{{- else if .Values.authorities.secret -}}
+- { name: authorities, secret: { secretName: {{ .Values.authorities.secret | quote }} } }
+{{- end }}
+{{- end }}
+
+{{- define "rxraft.partName" -}}
+{{ if kindIs "map" . }}{{ .own | quote }}{{ else }}{{ . | quote }}{{ end }}
 {{- end }}
 
 {{/* The host names of the voters, with spaces between them. */}}
 {{- define "rxraft.hosts" -}}
+{{- $cluster := include "rxraft.fullname" . }}
 {{- range $pod := until (int .Values.voters) }}
-{{- if $pod }} {{ end }}{{ $.Release.Name }}-{{ $pod }}.{{ $.Release.Name }}.{{ $.Release.Namespace }}.svc
+{{- if $pod }} {{ end }}{{ $cluster }}-{{ $pod }}.{{ $cluster }}.{{ $.Release.Namespace }}.svc
 {{- end }}
-{{- end }}
-
-{{- define "rxraft.dataDirectory" -}}
-/data/generation-{{ int .Values.generation }}
 {{- end }}
 
 {{- define "rxraft.backupClaim" -}}
-{{ .Values.backup.existingClaim | default (printf "%s-backups" .Release.Name) }}
+{{ .Values.backup.existingClaim | default (printf "%s-backups" (include "rxraft.fullname" .)) }}
 {{- end }}
 
 {{- define "rxraft.claimSpec" -}}
@@ -47,7 +91,8 @@ securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true
 {{- define "rxraft.toolPod" -}}
 {{- $root := .root -}}
 metadata:
-  labels: {{- include "rxraft.labels" $root | nindent 4 }}
+  labels: {{ merge (include "rxraft.selectorLabels" $root | fromYaml) $root.Values.jobs.podLabels $root.Values.podLabels | toJson }}
+  annotations: {{ merge (dict) $root.Values.jobs.podAnnotations $root.Values.podAnnotations | toJson }}
 spec:
   {{- include "rxraft.podSettings" $root | nindent 2 }}
   automountServiceAccountToken: false
@@ -63,29 +108,33 @@ spec:
         - { name: RXRAFT_URL, value: "{{ include "rxraft.hosts" $root | replace " " ":8000," }}:8000" }
         - { name: RXRAFT_CERT, value: /tls/tls.crt }
         - { name: RXRAFT_KEY, value: /tls/tls.key }
-        - { name: RXRAFT_CA, value: /tls/ca.crt }
+        - { name: RXRAFT_CA, value: {{ include "rxraft.authorityPath" (dict "root" $root "prefix" "/") }} }
         - { name: DOTNET_EnableDiagnostics, value: "0" }
       volumeMounts:
         - { name: tls, mountPath: /tls, readOnly: true }
+        {{- include "rxraft.authorityMount" $root | nindent 8 }}
         {{- range $name, $_ := .claims }}
         - { name: {{ $name }}, mountPath: /{{ $name }} }
         {{- end }}
   volumes:
-    - { name: tls, secret: { secretName: {{ $root.Release.Name }}-client-chart } }
+    - { name: tls, secret: { secretName: {{ include "rxraft.fullname" $root }}-client-chart } }
+    {{- include "rxraft.authorityVolume" $root | nindent 4 }}
     {{- range $name, $claim := .claims }}
     - { name: {{ $name }}, persistentVolumeClaim: { claimName: {{ $claim | quote }} } }
     {{- end }}
 {{- end }}
 
 {{- define "rxraft.restorePod" -}}
+{{- $cluster := include "rxraft.fullname" . }}
 {{- $node := int .Values.restore.node }}
 {{- $file := printf "/backups/%s" (base .Values.restore.file) }}
-{{- $args := list "restore" $file "--data" (include "rxraft.dataDirectory" .) "--node" (toString $node) "--cluster" .Release.Name }}
-{{- $claims := dict "backups" (include "rxraft.backupClaim" .) "data" (printf "data-%s-%d" .Release.Name (sub $node 1)) }}
+{{- $directory := printf "/data/generation-%d" (int .Values.generation) }}
+{{- $args := list "restore" $file "--data" $directory "--node" (toString $node) "--cluster" $cluster }}
+{{- $claims := dict "backups" (include "rxraft.backupClaim" .) "data" (printf "data-%s-%d" $cluster (sub $node 1)) }}
 {{- include "rxraft.toolPod" (dict "root" . "args" $args "claims" $claims) }}
 {{- end }}
 
 {{/* A job cannot be changed, so its name has the hash of its pod. */}}
 {{- define "rxraft.restoreJob" -}}
-{{ .Release.Name }}-restore-{{ include "rxraft.restorePod" . | sha256sum | trunc 6 }}
+{{ include "rxraft.fullname" . }}-restore-{{ include "rxraft.restorePod" . | sha256sum | trunc 6 }}
 {{- end }}

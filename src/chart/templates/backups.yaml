@@ -13,7 +13,7 @@ apiVersion: batch/v1
 kind: Job
 metadata:
   name: {{ include "rxraft.restoreJob" . }}
-  labels: {{- include "rxraft.labels" $ | nindent 4 }}
+  {{- include "rxraft.jobMetadata" (dict "root" $) | nindent 2 }}
 spec:
   backoffLimit: 7                     # the tool refuses until the old voters have stopped
   podFailurePolicy:
@@ -26,13 +26,14 @@ spec:
 apiVersion: batch/v1
 kind: CronJob
 metadata:
-  name: {{ .Release.Name }}-backup
-  labels: {{- include "rxraft.labels" $ | nindent 4 }}
+  name: {{ include "rxraft.fullname" . }}-backup
+  {{- include "rxraft.jobMetadata" (dict "root" $) | nindent 2 }}
 spec:
   schedule: {{ .Values.backup.schedule | quote }}
   timeZone: {{ .Values.backup.timeZone | quote }}
   concurrencyPolicy: Forbid
   jobTemplate:
+    metadata: {{- include "rxraft.jobMetadata" (dict "root" $) | nindent 6 }}
     spec:
       activeDeadlineSeconds: 3600     # a pod that cannot start must not hold up all later backups
       template: {{- $pod | nindent 8 }}
@@ -44,8 +45,8 @@ spec:
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: {{ .Release.Name }}-first-backup-{{ $first | sha256sum | trunc 6 }}
-  labels: {{- include "rxraft.labels" $ | nindent 4 }}
+  name: {{ include "rxraft.fullname" . }}-first-backup-{{ $first | sha256sum | trunc 6 }}
+  {{- include "rxraft.jobMetadata" (dict "root" $) | nindent 2 }}
 spec:
   backoffLimit: 8                     # it fails until there is a leader
   template: {{- $first | nindent 4 }}

@@ -1,5 +1,5 @@
 {{- if .Values.certManager.enabled }}
-{{- $cluster := .Release.Name }}
+{{- $cluster := include "rxraft.fullname" . }}
 {{- $issuer := .Values.certManager.issuerRef | default (dict "kind" "Issuer" "name" (printf "%s-authority" $cluster)) }}
 {{- if not .Values.certManager.issuerRef }}
 apiVersion: cert-manager.io/v1

@@ -1,7 +1,7 @@
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ include "rxraft.fullname" . }}
   labels: {{- include "rxraft.labels" $ | nindent 4 }}
 spec:
   clusterIP: None
@@ -14,24 +14,29 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ .Release.Name }}-http
+  name: {{ include "rxraft.fullname" . }}-http
   labels: {{- include "rxraft.labels" $ | nindent 4 }}
 spec:
   selector: {{- include "rxraft.voterLabels" . | nindent 4 }}
   ports:
     - { name: http, port: {{ .Values.httpPort }} }
 ---
-# The variables of a client. It mounts its secret at /raft-tls.
+# The variables of a client. It mounts its secret at /raft-tls, and a bundle of authorities at /raft-authorities.
 apiVersion: v1
 kind: ConfigMap
 metadata:
-  name: {{ .Release.Name }}-client
+  name: {{ include "rxraft.fullname" . }}-client
   labels: {{- include "rxraft.labels" $ | nindent 4 }}
+  annotations:                        # for the checks of the next upgrade
+    rxraft/generation: "{{ int .Values.generation }}"
+    {{- if .Values.restore.file }}
+    rxraft/restore-job: {{ include "rxraft.restoreJob" . }}
+    {{- end }}
 data:
-  Raft__Cluster: {{ .Release.Name | quote }}
+  Raft__Cluster: {{ include "rxraft.fullname" . | quote }}
   {{- range $pod, $host := include "rxraft.hosts" . | splitList " " }}
   Raft__Addresses__{{ $pod }}: "{{ $host }}:7000"
   {{- end }}
   Raft__Tls__CertificatePath: /raft-tls/tls.crt
   Raft__Tls__PrivateKeyPath: /raft-tls/tls.key
-  Raft__Tls__CertificateAuthorityPath: /raft-tls/ca.crt
+  Raft__Tls__CertificateAuthorityPath: {{ include "rxraft.authorityPath" (dict "root" . "prefix" "/raft-") }}

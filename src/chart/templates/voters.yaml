@@ -1,16 +1,13 @@
+{{- /* A restore removes the voters, and keeps their volumes. To set replicas to 0 would conflict with an earlier kubectl scale. */ -}}
+{{- if not .Values.restore.file }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ .Release.Name }}
-  labels: {{- include "rxraft.voterLabels" . | nindent 4 }}
-  annotations:
-    rxraft/generation: "{{ int .Values.generation }}"
-    {{- if .Values.restore.file }}
-    rxraft/restore-job: {{ include "rxraft.restoreJob" . }}
-    {{- end }}
+  name: {{ include "rxraft.fullname" . }}
+  labels: {{- include "rxraft.labels" . | nindent 4 }}
 spec:
-  serviceName: {{ .Release.Name }}
-  replicas: {{ if .Values.restore.file }}0{{ else }}{{ .Values.voters }}{{ end }}
+  serviceName: {{ include "rxraft.fullname" . }}
+  replicas: {{ .Values.voters }}
   podManagementPolicy: Parallel       # the first pod cannot become ready alone
   updateStrategy: { type: RollingUpdate }
   minReadySeconds: {{ .Values.minReadySeconds }}
@@ -18,7 +15,7 @@ spec:
     matchLabels: {{- include "rxraft.voterLabels" . | nindent 6 }}
   template:
     metadata:
-      labels: {{- include "rxraft.voterLabels" . | nindent 8 }}
+      labels: {{ merge (include "rxraft.voterLabels" . | fromYaml) .Values.podLabels | toJson }}
       annotations: {{ toJson .Values.podAnnotations }}
     spec:
       {{- include "rxraft.podSettings" . | nindent 6 }}
@@ -53,25 +50,26 @@ spec:
           env:
             - { name: ASPNETCORE_HTTP_PORTS, value: "{{ .Values.httpPort }}" }
             - { name: DOTNET_hostBuilder__reloadConfigOnChange, value: "false" }
-            - { name: Raft__Cluster, value: {{ .Release.Name | quote }} }
+            - { name: Raft__Cluster, value: {{ include "rxraft.fullname" . | quote }} }
             - { name: Raft__IdFromHostName, value: "true" }
             - { name: Raft__Listen, value: "{{ .Values.listenAddress }}:7000" }
             - { name: Raft__OperatorListen, value: "{{ .Values.listenAddress }}:8000" }
             {{- range $pod, $host := include "rxraft.hosts" . | splitList " " }}
             - { name: Raft__Peers__{{ add1 $pod }}, value: "{{ $host }}:7000" }
             {{- end }}
-            - { name: Raft__DataDirectory, value: {{ include "rxraft.dataDirectory" . }} }
+            - { name: Raft__DataDirectory, value: /data }
+            - { name: Raft__DataGeneration, value: "{{ int .Values.generation }}" }
             - { name: Raft__Tls__CertificatePath, value: /tls/tls.crt }
             - { name: Raft__Tls__PrivateKeyPath, value: /tls/tls.key }
-            - { name: Raft__Tls__CertificateAuthorityPath, value: /tls/ca.crt }
+            - { name: Raft__Tls__CertificateAuthorityPath, value: {{ include "rxraft.authorityPath" (dict "root" . "prefix" "/") }} }
             - { name: Raft__Clients__chart__IsOperator, value: "true" }
             {{- range $name, $permissions := .Values.clients }}
             - { name: Raft__Clients__{{ $name }}__IsOperator, value: "{{ $permissions.operator | default false }}" }
             {{- range $index, $part := $permissions.read }}
-            - { name: Raft__Clients__{{ $name }}__Read__{{ $index }}, value: {{ $part | quote }} }
+            - { name: Raft__Clients__{{ $name }}__Read__{{ $index }}, value: {{ include "rxraft.partName" $part }} }
             {{- end }}
             {{- range $index, $part := $permissions.write }}
-            - { name: Raft__Clients__{{ $name }}__Write__{{ $index }}, value: {{ $part | quote }} }
+            - { name: Raft__Clients__{{ $name }}__Write__{{ $index }}, value: {{ include "rxraft.partName" $part }} }
             {{- end }}
             {{- end }}
             {{- range .Values.env }}
@@ -96,12 +94,14 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: tls, mountPath: /tls, readOnly: true }
+            {{- include "rxraft.authorityMount" . | nindent 12 }}
             - { name: tmp, mountPath: /tmp }
             {{- range .Values.volumeMounts }}
             - {{ toJson . }}
             {{- end }}
       volumes:
-        - { name: tls, secret: { secretName: {{ .Release.Name }}-nodes } }
+        - { name: tls, secret: { secretName: {{ include "rxraft.fullname" . }}-nodes } }
+        {{- include "rxraft.authorityVolume" . | nindent 8 }}
         - { name: tmp, emptyDir: {} }
         {{- range .Values.volumes }}
         - {{ toJson . }}
@@ -110,10 +110,11 @@ spec:
     - metadata: { name: data }
       spec: {{- include "rxraft.claimSpec" .Values.storage | nindent 8 }}
 ---
+{{- end }}
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ include "rxraft.fullname" . }}
   labels: {{- include "rxraft.labels" . | nindent 4 }}
 spec:
   maxUnavailable: 1

@@ -26,6 +26,9 @@ internal sealed class DurableHosts(string cluster = "test", int snapshotEntries 
     public Action<IServiceCollection, IConfiguration> AddNode { get; init; } =
         (services, section) => services.AddRaft(section, ListStateMachine.Instance);
 
+    /// <summary>For the next starts.</summary>
+    public int? Generation { get; set; }
+
     public T GetService<T>(int id) where T : notnull => hosts[id].Services.GetRequiredService<T>();
 
     /// <summary>Returns the data directory of a node, or another path beside it.</summary>
@@ -42,6 +45,7 @@ internal sealed class DurableHosts(string cluster = "test", int snapshotEntries 
                 ("Cluster", cluster), ("Id", $"{id}"), ("Listen", $"{addresses[new((ulong)id)]}"), ("DataDirectory", GetPath(id)),
                 ("MinElectionTimeout", "00:00:00.200"), ("RequestTimeout", $"{TestHosts.MaxWait}"), ("Storage:SegmentBytes", "65536"),
                 ("Snapshots:Entries", $"{snapshotEntries}"), ("Snapshots:TrailingEntries", "0"),
+                .. Generation is null ? [] : new[] { ("DataGeneration", (string?)$"{Generation}") },
             ]);
             builder.Logging.AddFakeLogging();
             AddNode(builder.Services, section);

@@ -112,6 +112,9 @@ internal static partial class LogMessages
         "Attempt {Attempt} of the outbox item {Key} failed, and is repeated. {Omitted} earlier failures were not logged")]
     public static partial void OutboxAttemptFailed(this ILogger logger, Exception failure, int attempt, string key, long omitted);
 
+    [LoggerMessage(20, LogLevel.Warning, "{Node} cannot record that generation {Generation} is current: it would accept an older one")]
+    public static partial void GenerationNotMarked(this ILogger logger, Exception failure, NodeId node, int generation);
+
     [LoggerMessage(30, LogLevel.Warning, "{Problem}")]
     public static partial void QuorumLost(this ILogger logger, string problem);
 
