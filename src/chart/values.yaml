@@ -52,7 +52,7 @@ backup:
   existingClaim: ""       # instead of the claim raft-backups, which outlasts the release
 
 # The data is in the directory generation-N of each volume. Raise it with each restore, and keep it. The old data stays,
-# but the voters refuse to start with it.
+# but once the restored cluster has served, the voters refuse to start with it.
 generation: 1
 
 # While a file is named, the voters are stopped, and a job restores that backup into the volume of one node.
@@ -79,7 +79,8 @@ listenAddress: "[::]"
 # The port of /metrics, or of the API in your own image. The service raft-http leads to it.
 httpPort: 8080
 
-# For the jobs that back up, restore and check. Their pods also get podAnnotations and podLabels, unless these have the same keys.
+# For the jobs that back up, restore and check. Their pods also get the top-level podAnnotations and podLabels.
+# For the same key, the value here wins.
 jobs:
   annotations: {}
   labels: {}

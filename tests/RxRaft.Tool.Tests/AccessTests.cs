@@ -97,7 +97,7 @@ public sealed class AccessTests : IAsyncLifetime
     {
         var node = (await StartNodeAsync([.. Secured, "Transport:MaxClients=10"])).GetRequiredService<RaftNode>();
         var leaked = Enumerable.Range(0, 11).Select(_ => RaftClient.Connect(GetOptions(name), new Flags())).ToList();
-        await WaitForLogAsync(fillsNode ? "most of them of the client 'shop'" : "'guest' has no permissions");
+        await WaitForLogAsync(fillsNode ? "largest share is that of the client 'shop'" : "'guest' has no permissions");
 
         await using var ada = RaftClient.Connect(GetOptions("ada"), new Flags());
         await ada.ProposeAsync(new("a", true));
@@ -118,7 +118,7 @@ public sealed class AccessTests : IAsyncLifetime
         using var leaked = new CompositeDisposable(Enumerable.Range(0, 11).Select(_ => Watch(shop).Subscribe(_ => { }, _ => { })));
 
         await WaitForLogAsync("ClientLimitReached");
-        Assert.Contains("most of them of the client 'shop'", Log);
+        Assert.Contains("largest share is that of the client 'shop'", Log);
         await Watch(ada).FirstAsync().Timeout(Replicas.MaxWait);
         await Watch(Resolve(ada)).FirstAsync().Timeout(Replicas.MaxWait);
 

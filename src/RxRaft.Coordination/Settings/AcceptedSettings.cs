@@ -28,7 +28,7 @@ internal sealed record AcceptedSettings(long Revision, SettingValues Values, Imm
         if (findProblem(Values, state.Values) is null) return new(state.Revision, state.Values, []);
 
         var next = new AcceptedSettings(state.Revision, Values, []);
-        foreach (var (revision, writes) in FindOpenChanges(state))
+        foreach (var (revision, writes) in FindPendingChanges(state))
         {
             var (others, group) = ChangeGroup.Join(next.Rejected, revision, writes);
             var values = SettingsState.Overwrite(next.Values, group.Writes);
@@ -44,7 +44,7 @@ internal sealed record AcceptedSettings(long Revision, SettingValues Values, Imm
         newestFirst.Aggregate(values, (later, change) => SettingsState.Overwrite(later, change.Replaced));
 
     /// <summary>Returns the changes that are not taken yet, oldest first. Those that the history lacks count as revision 0.</summary>
-    private IEnumerable<(long Revision, List<Setting> Writes)> FindOpenChanges(SettingsState state)
+    private IEnumerable<(long Revision, List<Setting> Writes)> FindPendingChanges(SettingsState state)
     {
         var rejected = Rejected.SelectMany(group => group.Revisions).ToHashSet();
         var steps = state.WalkBack().Where(step => step.Change.Number > Revision || rejected.Contains(step.Change.Number)).ToList();

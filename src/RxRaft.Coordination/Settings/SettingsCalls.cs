@@ -6,7 +6,7 @@ using Microsoft.Extensions.Options;
 
 namespace RxRaft.Hosting;
 
-/// <summary>What a process asks of a node outside the log: to try a change, or to record a rejection. Both ends. Thread-safe.</summary>
+/// <summary>The client's side and the node's side of two calls: to try a change, and to report a rejection. Thread-safe.</summary>
 internal sealed class SettingsCalls(
     IRaftClient<SettingsState, SettingsCommand, SettingsResult> client, SettingsValidator validator, ILogger logger)
 {

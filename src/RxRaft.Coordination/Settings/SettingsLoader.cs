@@ -44,7 +44,7 @@ internal sealed class SettingsLoader(
     private volatile AcceptedSettings? accepted;
 
     /// <summary>The options that cannot be created any more from settings that this process has accepted.</summary>
-    private volatile IReadOnlyList<InvalidOptions> spoiledOptions = [];
+    private volatile IReadOnlyList<InvalidOptions> brokenOptions = [];
 
     private SettingsState latest = SettingsState.Empty;
 
@@ -91,8 +91,8 @@ internal sealed class SettingsLoader(
         var loaded = TextFormat.Invariant($"The settings are those of revision {accepted.Revision}");
         if (accepted.Rejected is [{ Problem: { } rejected }, ..])
             return HealthCheckResult.Degraded($"{loaded}, without the change of '{rejected.Key}': it is invalid for {rejected.Options}");
-        if (spoiledOptions is [var spoiled, ..])
-            return HealthCheckResult.Degraded($"{loaded}, but {spoiled.Options} cannot be created any more: the log says why");
+        if (brokenOptions is [var broken, ..])
+            return HealthCheckResult.Degraded($"{loaded}, but {broken.Options} cannot be created any more: the log says why");
         return problem is null
             ? HealthCheckResult.Healthy(loaded)
             : HealthCheckResult.Degraded($"{loaded}, and may be out of date: {problem}");
@@ -158,25 +158,31 @@ internal sealed class SettingsLoader(
             if (accepted is not null) return;
 
             latest = state with { Values = state.Values.WithComparers(SettingsKeys.Comparer) };     // the result of a query has lost it
-            if (TryStart() is { } invalid) throw CreateStartFailure(invalid);
+            if (PublishFirstOrFindProblem() is { } invalid) throw CreateStartFailure(invalid);
         }
     }
 
     private void Load(bool isRetry)
     {
-        if (accepted is not null || hasStoppedWaiting) Follow();
-        else if (TryStart() is not { } invalid) return;
-        else if (isRetry) loadedRevision.OnError(CreateStartFailure(invalid));
+        if (accepted is not null || hasStoppedWaiting)
+        {
+            Follow();
+            return;
+        }
+
+        if (PublishFirstOrFindProblem() is not { } invalid) return;
+
+        if (isRetry) loadedRevision.OnError(CreateStartFailure(invalid));
         else retry.Disposable ??= ScheduleRetry();
     }
 
     /// <returns>Null if the settings are published; otherwise options that reject a change which no process has reported.</returns>
-    private InvalidOptions? TryStart()
+    private InvalidOptions? PublishFirstOrFindProblem()
     {
         var (next, dryRun) = Advance(AcceptedSettings.SkipRejected(latest));
         if (validator.FindInvalid(SettingsState.Empty.Values, dryRun).FirstOrDefault() is { } invalid) return invalid;
 
-        Publish(next, dryRun, spoiled: []);
+        Publish(next, dryRun, broken: []);
         return null;
     }
 
@@ -194,13 +200,13 @@ internal sealed class SettingsLoader(
     {
         DryRun? lastValid = null;
         var next = before.Advance(latest, FindProblem);
-        return (next, lastValid ?? validator.Try(next.Values));
+        return (next, lastValid ?? validator.BindAll(next.Values));
 
         InvalidOptions? FindProblem(SettingValues from, SettingValues to)
         {
-            if (SettingsState.FindChangedKeys(provider.Select(from), provider.Select(to)) is []) return null;
+            if (SettingsState.FindChangedKeys(provider.SelectOwnSections(from), provider.SelectOwnSections(to)) is []) return null;
 
-            var dryRun = validator.Try(to);
+            var dryRun = validator.BindAll(to);
             var problem = validator.FindInvalid(from, dryRun).FirstOrDefault();
             if (problem is null) lastValid = dryRun;
             return problem;
@@ -217,10 +223,10 @@ internal sealed class SettingsLoader(
         }
     }
 
-    private void Publish(AcceptedSettings next, DryRun dryRun, IReadOnlyList<InvalidOptions> spoiled)
+    private void Publish(AcceptedSettings next, DryRun dryRun, IReadOnlyList<InvalidOptions> broken)
     {
         foreach (var one in FindNew(GetProblems(accepted), GetProblems(next))) logger.SettingsRejected(one.Failure, one.Key, one.Options);
-        foreach (var one in FindNew(spoiledOptions, spoiled)) logger.SettingsBecameInvalid(one.Failure, one.Key, one.Options);
+        foreach (var one in FindNew(brokenOptions, broken)) logger.SettingsBecameInvalid(one.Failure, one.Key, one.Options);
         try
         {
             provider.Publish(dryRun);
@@ -230,8 +236,8 @@ internal sealed class SettingsLoader(
             logger.SettingsListenerFailed(failure.Flatten());
         }
 
-        (accepted, spoiledOptions) = (next, spoiled);
-        retry.Disposable = next.Rejected.IsEmpty && spoiled is [] ? null : ScheduleRetry();
+        (accepted, brokenOptions) = (next, broken);
+        retry.Disposable = next.Rejected.IsEmpty && broken is [] ? null : ScheduleRetry();
         loadedRevision.OnNext(next.Revision);
 
         static IEnumerable<InvalidOptions> GetProblems(AcceptedSettings? settings) =>
@@ -243,8 +249,8 @@ internal sealed class SettingsLoader(
 
     private void Report(AcceptedSettings before, AcceptedSettings next)
     {
-        var open = latest.History.Where(SettingsStateMachine.HasRoomForReport).Select(change => change.Number).ToHashSet();
-        foreach (var group in next.Rejected.Where(group => group.Revisions.Exists(open.Contains)))
+        var reportable = latest.History.Where(SettingsStateMachine.HasRoomForReport).Select(change => change.Number).ToHashSet();
+        foreach (var group in next.Rejected.Where(group => group.Revisions.Exists(reportable.Contains)))
             calls.Report(new SettingsCommand.Reject(group.Revisions, new(process.Name, group.Problem!.Options, group.Problem.Key)));
 
         var taken = before.Rejected.SelectMany(group => group.Revisions).Except(next.Rejected.SelectMany(group => group.Revisions));

@@ -14,7 +14,7 @@ internal static partial class SettingsLog
     [LoggerMessage(88, LogLevel.Error, "{Options} cannot be created any more, so this process would not start again: look at '{Key}'")]
     public static partial void SettingsBecameInvalid(this ILogger logger, Exception failure, string key, string options);
 
-    [LoggerMessage(87, LogLevel.Information, "The change of a client was refused, because '{Key}' would be invalid for {Options}")]
+    [LoggerMessage(89, LogLevel.Information, "The change of a client was refused, because '{Key}' would be invalid for {Options}")]
     public static partial void SettingsRefused(this ILogger logger, Exception failure, string key, string options);
 
     [LoggerMessage(82, LogLevel.Error, "A listener of the configuration threw an exception at a change of the settings")]

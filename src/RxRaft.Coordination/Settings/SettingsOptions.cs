@@ -42,7 +42,7 @@ internal sealed class SettingsOptionsMonitor<[DynamicallyAccessedMembers(Dynamic
     public SettingsOptionsMonitor(
         SettingsProvider settings, IOptionsFactory<T> factory, IEnumerable<IOptionsChangeTokenSource<T>> sources,
         IOptionsMonitorCache<T> cache)
-        : base(sources.Any() ? new KeepingFactory(settings, factory) : factory, sources, cache) =>
+        : base(sources.Any() ? new FallbackFactory(settings, factory) : factory, sources, cache) =>
         (this.settings, this.factory, followsConfiguration) = (settings, factory, sources.Any());
 
     /// <remarks>A reload may call this while the constructor of the base class runs.</remarks>
@@ -55,7 +55,7 @@ internal sealed class SettingsOptionsMonitor<[DynamicallyAccessedMembers(Dynamic
         return base.Get(name);
     }
 
-    private sealed class KeepingFactory(SettingsProvider settings, IOptionsFactory<T> factory) : IOptionsFactory<T>
+    private sealed class FallbackFactory(SettingsProvider settings, IOptionsFactory<T> factory) : IOptionsFactory<T>
     {
         private readonly ConcurrentDictionary<string, T> latest = [];
 

@@ -22,7 +22,7 @@ internal sealed class SettingsProvider(string[] sections) : ConfigurationProvide
 
     /// <summary>Whether this thread is in the setup of options, and other options must come from the same values as those.</summary>
     /// <remarks>
-    /// A dry run would miss a rule between two types of options, or leave its values in the cache. And in a reload,
+    /// Otherwise a dry run would miss a rule between two types of options, or leave its values in the cache. And in a reload,
     /// Microsoft.Extensions.Options 10 empties the caches one after the other, so derived options would miss it.
     /// </remarks>
     public bool BypassesCaches => pinned is { } pin && pin.Owner == this && (pin.ReadPaths is not null || reloading is not null);
@@ -37,7 +37,7 @@ internal sealed class SettingsProvider(string[] sections) : ConfigurationProvide
     }
 
     /// <summary>Returns the settings that this process takes.</summary>
-    public SettingValues Select(SettingValues all)
+    public SettingValues SelectOwnSections(SettingValues all)
     {
         if (sections is []) return all;
 

@@ -39,7 +39,8 @@ internal sealed record SettingsState(long Revision, SettingValues Values)
         }
     }
 
-    /// <summary>Returns the changes that processes have rejected, unless a change that none has rejected has followed for a key.</summary>
+    /// <summary>Returns the rejected changes that are not corrected yet.</summary>
+    /// <remarks>A later change of one of their keys corrects them, unless it is rejected too.</remarks>
     public ImmutableList<ChangeGroup> FindRejectedChanges()
     {
         if (History.TrueForAll(change => change.Rejections.IsEmpty)) return [];

@@ -38,16 +38,19 @@ internal sealed class SettingsValidator(IServiceProvider services, IServiceColle
     private List<OptionsId> AllOptions => field ??= FindAllOptions();
 
     /// <param name="values">All settings of the cluster.</param>
-    public DryRun Try(SettingValues values)
+    public DryRun BindAll(SettingValues values)
     {
-        var own = provider.Select(values);
+        var own = provider.SelectOwnSections(values);
         return new(own, AllOptions.ConvertAll(options => Bind(options, own)));
     }
 
     /// <summary>Returns the options that have failed in a dry run, and that read a key whose value differs from an earlier one.</summary>
     /// <param name="before">All settings of the cluster.</param>
-    public IEnumerable<InvalidOptions> FindInvalid(SettingValues before, DryRun after) =>
-        after.Bindings.Select(binding => FindInvalid(provider.Select(before), after.Values, binding)).OfType<InvalidOptions>();
+    public IEnumerable<InvalidOptions> FindInvalid(SettingValues before, DryRun after)
+    {
+        var own = provider.SelectOwnSections(before);
+        return after.Bindings.Select(binding => FindInvalid(own, after.Values, binding)).OfType<InvalidOptions>();
+    }
 
     /// <summary>Returns options that a command would make invalid; null if there are none.</summary>
     public InvalidOptions? FindProblem(SettingsState state, SettingsCommand command)
@@ -59,11 +62,11 @@ internal sealed class SettingsValidator(IServiceProvider services, IServiceColle
         // First with values that are stored: the setup of options may fill a cache, such as that of IOptions<T>, and it must not keep
         // values that are then refused.
         var before = AcceptedSettings.SkipRejected(state).Values;
-        var accepted = Try(before);
-        if (!FindInvalid(state.Values, Try(after)).Any()) return null;
+        var accepted = BindAll(before);
+        if (!FindInvalid(state.Values, BindAll(after)).Any()) return null;
 
-        // A rejected change must not refuse a change of another key, nor a part of its own correction.
-        var alone = Try(SettingsState.Overwrite(before, writes));
+        // An earlier rejected change must not block a change of another key, or a part of its own correction.
+        var alone = BindAll(SettingsState.Overwrite(before, writes));
         return alone.Bindings
             .Where((binding, index) => IsWorse(accepted.Bindings[index].Failure, binding.Failure))
             .Select(binding => FindInvalid(accepted.Values, alone.Values, binding))

@@ -56,7 +56,8 @@ public sealed record AlarmKind(string Name)
     public static readonly AlarmKind ApplyStopped = new(nameof(ApplyStopped));
 
     /// <summary>
-    /// The replay of the log has given other data than before the restart, but changed types can be the cause. The node serves as usual.
+    /// The replay of the log has given another state than before the restart, but the cause may be harmless: changed types, or another
+    /// order of items. The node serves as usual.
     /// </summary>
     /// <remarks>
     /// If the release has changed a rule without a feature level, roll it back before the node takes a snapshot. If it has only changed the
@@ -69,8 +70,8 @@ public sealed record AlarmKind(string Name)
     public static readonly AlarmKind StateMachineStalled = new(nameof(StateMachineStalled));
 
     /// <summary>
-    /// The node has tried <c>UpgradeState</c> on its data. That has thrown, has not returned for a minute, or has given a state that no
-    /// snapshot can have. No level rises, no new part becomes active, and the cluster serves as before.
+    /// The node has tried <c>UpgradeState</c> on its data. That has thrown, has not returned for a minute, or has given a state that fails
+    /// the check of a snapshot. No level rises, no new part becomes active, and the cluster serves as before.
     /// </summary>
     /// <remarks>
     /// Roll back to the previous release, deploy a corrected one, or correct the data with commands. The node tries again when its data

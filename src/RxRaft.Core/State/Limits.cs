@@ -97,14 +97,16 @@ public sealed record Limits
     public int? MaxFeedBytes { get; init; }
 
     /// <summary>
-    /// The maximum number of subscribers of a node's feed: local ones, browsers, and those of remote clients together. One more is
-    /// rejected with <see cref="RejectionCause.TooManySubscribers"/>. Default: 10,000.
+    /// The maximum number of subscribers of a node's feed: local ones, browsers, and those of remote clients together. When it is
+    /// reached, each client name and the node's own process may still have a tenth of it. Further ones are rejected with
+    /// <see cref="RejectionCause.TooManySubscribers"/>. Each 16 KiB of a remote request count as one more subscriber. Default: 10,000.
     /// </summary>
     public int MaxFeedSubscribers { get; init; } = 10_000;
 
     /// <summary>
     /// The maximum number of subscriptions to <c>Observe</c> and <c>States</c> at a node, local and remote ones together. Each part is
-    /// counted separately. A subscription above the limit is rejected with <see cref="RejectionCause.TooManySubscribers"/>.
+    /// counted separately. When it is reached, each client name and the node's own process may still have a tenth of it. Further ones are
+    /// rejected with <see cref="RejectionCause.TooManySubscribers"/>. Each KiB of a remote request counts as one more observer.
     /// Default: 200,000.
     /// </summary>
     public int MaxObservers { get; init; } = 200_000;

@@ -75,8 +75,8 @@ public interface IStateMachine<TState, TCommand, TResult>
     /// <remarks>
     /// Every node calls it once for each level, at the same entry of the log. So it must be deterministic, like <see cref="Apply"/>, and
     /// runs on the same thread. A new cluster that begins at a higher level converts <see cref="InitialState"/> too. Before a level rises,
-    /// each node tries it on its current state, repeatedly and on another thread, and throws the result away. If it throws there, the
-    /// level stays, and the node raises <see cref="AlarmKind.UpgradeFailed"/>.
+    /// each node tries it on its current state, repeatedly and on another thread, and throws the result away. If it throws there, or its
+    /// result fails the check of a snapshot, the level stays, and the node raises <see cref="AlarmKind.UpgradeFailed"/>.
     /// </remarks>
     TState UpgradeState(TState state, int featureLevel) => state;
 
@@ -144,7 +144,8 @@ public interface IStateMachine<TState, TCommand, TResult>
     /// </para>
     /// <para>
     /// Runs on the thread that writes snapshots, while commands are applied. After an exception, a snapshot is discarded with an alarm,
-    /// and a comparison is skipped. For the check of a replay, it also runs on the thread that applies commands.
+    /// and a comparison is skipped. For the check of a replay, it also runs on the thread that applies commands. After a change of the
+    /// types, that check compares the whole serialized state instead. The dry run of an upgrade calls it on the thread pool.
     /// </para>
     /// </remarks>
     object? GetComparedValue(TState state) => state;

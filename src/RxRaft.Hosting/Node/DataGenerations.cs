@@ -12,13 +12,13 @@ internal static class DataGenerations
 
     /// <summary>Returns the directory of a generation.</summary>
     /// <exception cref="ArgumentException">A restore has replaced its data.</exception>
-    public static string Open(string volume, int generation)
+    public static string ResolveDirectory(string volume, int generation)
     {
         var marks = Directory.Exists(volume) ? Directory.GetFiles(volume, $"{Prefix}*{Suffix}") : [];
         var current = marks.Select(ParseGeneration).DefaultIfEmpty().Max();
         return current <= generation ? GetDirectory(volume, generation) : throw new ArgumentException(TextFormat.Invariant(
             $"Raft: {nameof(RaftOptions.DataGeneration)} is {generation}, but a restore has replaced that data: set it to {current}. ")
-            + "With the Helm chart, that is the value generation, and the upgrade needs --no-hooks");
+            + "With the Helm chart, set 'generation' in your values, and upgrade with --no-hooks");
     }
 
     /// <summary>Records that a restored cluster has served from a generation.</summary>

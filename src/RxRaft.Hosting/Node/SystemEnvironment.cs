@@ -103,7 +103,7 @@ internal sealed class SystemEnvironment(ILoggerFactory loggerFactory, IHostEnvir
         if (options.DataGeneration is { } number)
         {
             generation = (directory, number);
-            directory = DataGenerations.Open(directory, number);
+            directory = DataGenerations.ResolveDirectory(directory, number);
         }
 
         var storage  = FileStorage.Open(directory, resolved.Cluster, resolved.NodeId, options.Storage);

@@ -47,8 +47,9 @@ public sealed record RaftOptions : CommonNodeOptions
     public string? DataDirectory { get; set; }
 
     /// <summary>
-    /// A number N above 0, to keep the data in the subdirectory generation-N of <see cref="DataDirectory"/>. Raise it for each restore, so
-    /// that the old data stays. Once a restored cluster has served, the node refuses to start with a lower number. By default none.
+    /// The number N of the subdirectory generation-N of <see cref="DataDirectory"/> that has the data. Above 0; by default there is no
+    /// subdirectory. For each restore, raise it and restore into the new subdirectory, so that the old data stays. Once a restored cluster
+    /// has served, the node refuses to start with a lower number.
     /// </summary>
     public int? DataGeneration { get; set; }
 

@@ -24,7 +24,7 @@ public sealed class RaftProcess : IDisposable
     /// </remarks>
     public IScheduler LeaseScheduler => leaseScheduler.Value;
 
-    /// <summary>Another one, for work that grows with what the process holds. A renewal must never wait behind that.</summary>
+    /// <summary>For the replies and timers of workers, and for alarms. Their number grows, and renewals must not wait for them.</summary>
     internal IScheduler PartScheduler => partScheduler.Value;
 
     /// <inheritdoc cref="IProcessEnvironment.Time"/>

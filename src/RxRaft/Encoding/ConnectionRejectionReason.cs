@@ -60,7 +60,7 @@ public enum ConnectionRejectionReason
     /// <summary>A remote client has connected to a node that serves none.</summary>
     ClientNotServed = 12,
 
-    /// <summary>A remote client has connected to a node that has <see cref="TcpConnectionOptions.MaxClients"/> already.</summary>
+    /// <summary>The node has no connection slot for this remote client: see <see cref="TcpConnectionOptions.MaxClients"/>.</summary>
     TooManyClients = 13,
 
     /// <summary>A remote client has connected to a node that is still starting. The node neither reports nor counts that.</summary>

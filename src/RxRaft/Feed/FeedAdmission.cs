@@ -10,7 +10,7 @@ internal static class FeedAdmission
     }
 
     /// <exception cref="RaftRequestException">The node has all the subscribers that it may have.</exception>
-    public static void Take(SharedLimit subscribers, Share share)
+    public static void TakeSlot(SharedLimit subscribers, Share share)
     {
         if (!subscribers.TryTake(share))
             throw CreateRefusal(TextFormat.Invariant(

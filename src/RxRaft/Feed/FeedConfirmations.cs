@@ -42,7 +42,7 @@ internal sealed class FeedConfirmations(
         bool isPlanned;
         lock (gate)
         {
-            FeedAdmission.Take(subscribers ??= new(node.State.Options.Limits.MaxFeedSubscribers), share);
+            FeedAdmission.TakeSlot(subscribers ??= new(node.State.Options.Limits.MaxFeedSubscribers), share);
             subscriberCount++;
             next = lastStarted + 1;
             isPlanned = isReading || lastWanted == next;

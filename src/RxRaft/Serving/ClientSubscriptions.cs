@@ -18,7 +18,7 @@ internal sealed class ClientSubscriptions(IEventLoop loop, Func<MessageLane<Queu
     private const int BytesPerObserver = 1 << 10, BytesPerSubscriber = 16 << 10;
 
     private readonly Dictionary<ulong, Entry> entries = [];
-    private readonly Dictionary<IRequestHandler, PartShare> shares = [];
+    private readonly Dictionary<IRequestHandler, PartUsage> usages = [];
     private readonly MessageLane<QueuedReply> feeds = createLane();
     private readonly UnsentValues unsentValues = new();
     private int feedCount;
@@ -32,17 +32,17 @@ internal sealed class ClientSubscriptions(IEventLoop loop, Func<MessageLane<Queu
     /// <param name="target">Gets a rejection, or else nothing, which returns the credits of the request.</param>
     public void Add(RequestScope scope, Request request, ReplyTarget target)
     {
-        var share = shares.GetValueOrDefault(scope.Handler) ?? (shares[scope.Handler] = new());
+        var usage = usages.GetValueOrDefault(scope.Handler) ?? (usages[scope.Handler] = new());
         var bytes = request.CalculateSize();
-        var started = FindRefusal(request, share.Bytes + bytes) is { } refusal ? refusal : Start(scope, request, share, bytes);
+        var started = FindRefusal(request, usage.Bytes + bytes) is { } refusal ? refusal : Start(scope, request, usage, bytes);
         if (started.Case is not IDisposable sender)
         {
             target.Reject((Rejected)started);
             return;
         }
 
-        entries.Add(request.Id, new(sender, share, bytes));
-        share.Bytes += bytes;
+        entries.Add(request.Id, new(sender, usage, bytes));
+        usage.Bytes += bytes;
         target.Send(static () => null);
         if (sender is not IFeedSender feed) return;
 
@@ -56,7 +56,7 @@ internal sealed class ClientSubscriptions(IEventLoop loop, Func<MessageLane<Queu
     {
         if (!entries.Remove(id, out var entry)) return;
 
-        entry.Share.Bytes -= entry.Bytes;
+        entry.Usage.Bytes -= entry.Bytes;
         if (entry.Sender is IFeedSender) feedCount--;
         entry.Sender.Dispose();
     }
@@ -77,14 +77,14 @@ internal sealed class ClientSubscriptions(IEventLoop loop, Func<MessageLane<Queu
             new(RejectionCause.TooManySubscribers, $"a client may have {limit}: dispose of unused ones, or use several clients");
     }
 
-    private Either<Rejected, IDisposable> Start(RequestScope scope, Request request, PartShare share, int bytes)
+    private Either<Rejected, IDisposable> Start(RequestScope scope, Request request, PartUsage usage, int bytes)
     {
         if (request.Observe is { } query)
         {
-            var values = share.Lanes.GetValueOrDefault(query.Name) ?? createLane();
+            var values = usage.Lanes.GetValueOrDefault(query.Name) ?? createLane();
             var target = new ValueOutput(new(values, request.Id, Cost: 0), unsentValues, RemoveLater) { Share = Weigh(BytesPerObserver) };
             var observation = scope.Handler.Observe(query, scope.Client, target);
-            if (observation.IsRight) share.Lanes.TryAdd(query.Name, values);
+            if (observation.IsRight) usage.Lanes.TryAdd(query.Name, values);
             return observation;
         }
 
@@ -97,10 +97,10 @@ internal sealed class ClientSubscriptions(IEventLoop loop, Func<MessageLane<Queu
         Share Weigh(int unit) => scope.Access.Share with { Amount = 1 + bytes / unit };
     }
 
-    private readonly record struct Entry(IDisposable Sender, PartShare Share, int Bytes);
+    private readonly record struct Entry(IDisposable Sender, PartUsage Usage, int Bytes);
 
     /// <summary>What each state machine has for itself, so that the observers of the application hold up no other part.</summary>
-    private sealed class PartShare
+    private sealed class PartUsage
     {
         /// <summary>By the names of the queries, so that many values of one do not delay those of another.</summary>
         public Dictionary<string, MessageLane<QueuedReply>> Lanes { get; } = [];

@@ -19,7 +19,7 @@ internal interface IFeedSender : IDisposable
 /// <param name="Loop">Has the clock.</param>
 internal sealed record FeedOutput(Action<Func<Reply?>> QueueTurn, StateEncoder States, SendBuffer Buffer, IEventLoop Loop)
 {
-    public Share Share { get; init; } = Share.OfNode;
+    public required Share Share { get; init; }
 }
 
 /// <summary>What all subscriptions of a node share.</summary>

@@ -8,7 +8,7 @@ namespace RxRaft;
 /// <param name="OnEnded">Gets the id of the request, when its last reply is sent.</param>
 internal readonly record struct ValueOutput(ReplyTarget Target, UnsentValues Unsent, Action<ulong> OnEnded)
 {
-    public Share Share { get; init; } = Share.OfNode;
+    public required Share Share { get; init; }
 }
 
 /// <summary>Limits the memory of the large values that wait for one connection. Thread-safe.</summary>

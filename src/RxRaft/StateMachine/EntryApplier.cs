@@ -61,7 +61,7 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
             {
                 upgraded = machine.UpgradeState(upgraded, next);
                 verifier.VerifyWithoutSnapshot(upgraded);
-                machine.GetNextTimer(upgraded);
+                machine.GetNextTimer(upgraded);     // it must not throw at any level
             }
 
             return machine.GetNextTimer(upgraded).IsSome;

@@ -13,7 +13,7 @@ namespace RxRaft;
 /// <param name="scheduler">Applies commands. It runs all members that do not say otherwise.</param>
 /// <param name="background">Computes the new digests while commands are being applied.</param>
 /// <param name="progress">Tells a monitor why the replay pauses.</param>
-/// <param name="report">Passes a new digest to the node, which stores it.</param>
+/// <param name="report">Passes new digests and alarms to the node.</param>
 internal sealed class ReplayCheck(
     Replica replica, ReplayDigest? expected, IScheduler scheduler, IScheduler background, StateMachineProgress progress,
     Action<Input> report) : IDisposable
@@ -22,7 +22,7 @@ internal sealed class ReplayCheck(
     private static readonly TimeSpan AlarmTime = TimeSpan.FromHours(1);
 
     /// <summary>Digests need 1 % of a processor. Each also costs a write to the disk.</summary>
-    private readonly BackgroundWorker worker =
+    private readonly ThrottledWorker worker =
         new(background, timers: background) { PauseFactor = 100, MinDelay = TimeSpan.FromSeconds(1) };
 
     private readonly SerialDisposable alarmEnd = new();

@@ -64,7 +64,7 @@ internal sealed class SnapshotVerifier<TState, TCommand, TResult>(
         Verify(state, bytes.Length, bytes);
     }
 
-    /// <summary>Checks a state as its snapshot would, but in memory. If its bytes need a sixteenth of that, it is not read back.</summary>
+    /// <summary>Checks a state as a snapshot would, without writing one. Above a sixteenth of the memory, it is not read back.</summary>
     /// <exception cref="SerializationLossException">The snapshot would be refused.</exception>
     public void VerifyWithoutSnapshot(TState state)
     {

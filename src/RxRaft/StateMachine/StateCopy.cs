@@ -39,7 +39,7 @@ internal enum ReplayVerdict
     /// <summary>No difference was found, or there is nothing to compare.</summary>
     Same,
 
-    /// <summary>Something differs, but a sound release can be the cause.</summary>
+    /// <summary>Something differs, but a correct release can be the cause.</summary>
     Suspect,
 
     /// <summary>The types are the same, and both the objects and their serialized data differ.</summary>

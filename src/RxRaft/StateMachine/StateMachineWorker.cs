@@ -24,7 +24,7 @@ internal sealed class StateMachineWorker(
     ProtocolOptions settings, StateMachineProgress progress, UpgradeDryRuns dryRuns, Action<Input> report)
 {
     private readonly SnapshotWorker snapshots = new(storage, snapshotScheduler);
-    private readonly BackgroundWorker digests = new(snapshotScheduler, timers: snapshotScheduler);
+    private readonly ThrottledWorker digests = new(snapshotScheduler, timers: snapshotScheduler);
     private readonly int maxQueuedReads = settings.Limits.MaxPendingReads;
     private int queuedReads;
 

@@ -6,7 +6,7 @@ namespace RxRaft;
 /// <summary>The upgrade of one state to the highest level of its program.</summary>
 /// <param name="Part">The name of its state machine.</param>
 /// <param name="Level">That level.</param>
-/// <param name="Run">Upgrades the state and drops the result. Returns whether that has a timer. Any thread, one call at a time.</param>
+/// <param name="Run">Upgrades the state, checks it, and drops it. Returns whether it has a timer. Any thread, one call at a time.</param>
 internal sealed record StateUpgrade(string Part, int Level, Func<bool> Run)
 {
     public bool IsActive { get; init; }
@@ -23,7 +23,7 @@ internal sealed class UpgradeDryRuns(IScheduler background, IScheduler timers, A
     private static readonly TimeSpan MinTimeout = TimeSpan.FromMinutes(1);
 
     /// <summary>A level may be held for days. Meanwhile, the dry runs take at most 5 % of one core.</summary>
-    private readonly BackgroundWorker worker = new(background, timers) { PauseFactor = 19, MinPause = TimeSpan.FromSeconds(2) };
+    private readonly ThrottledWorker worker = new(background, timers) { PauseFactor = 19, MinPause = TimeSpan.FromSeconds(2) };
 
     private readonly SerialDisposable timeout = new();
 

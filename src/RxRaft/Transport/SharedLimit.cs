@@ -56,7 +56,10 @@ internal sealed class SharedLimit(int limit)
     /// <summary>Names the owner that has the most.</summary>
     public string DescribeLargest()
     {
-        lock (gate) return amounts.Count == 0 ? "none" : $"most of them of {amounts.MaxBy(owner => owner.Value).Key}";
+        lock (gate)
+            return amounts.Count == 0
+                ? "and this request alone is too large"
+                : $"and the largest share is that of {amounts.MaxBy(owner => owner.Value).Key}";
     }
 
     private void Add(string owner, int change)

@@ -62,7 +62,7 @@ public sealed class SettingsRuleTests
     {
         var provider = new SettingsProvider(["Limits"]);
 
-        var taken = provider.Select(SettingsState.Empty.Values.Add("limits:Max", "1").Add("LimitsToken", "2"));
+        var taken = provider.SelectOwnSections(SettingsState.Empty.Values.Add("limits:Max", "1").Add("LimitsToken", "2"));
 
         Assert.Equal(["limits:Max"], taken.Keys);
     }

@@ -15,7 +15,7 @@ internal sealed class ClientAccess(string? name, ClientPermissions? permissions,
 
     public string? Name => name;
 
-    /// <summary>Counts as one owner of what the clients share. Without TLS, that is all of them.</summary>
+    /// <summary>Its share of the node's limits. Without TLS, all remote clients have one owner.</summary>
     public Share Share { get; } = GetShare(name, permissions);
 
     /// <summary>Gets the reason when a request is refused because the node or the cluster has no room, on any thread.</summary>

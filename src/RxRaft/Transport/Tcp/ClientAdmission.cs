@@ -68,10 +68,10 @@ internal sealed class ClientAdmission(TransportContext context)
                 : Reject(ConnectionRejectionReason.ClientNotServed, $"{self} serves no remote clients: call ServeClients there");
 
         // A client without permissions is admitted only to learn that, so it must not take the room of others.
-        var (owner, permissions) = Identify(certificate);
-        var share = ClientAccess.GetShare(owner, permissions);
+        var (name, permissions) = Identify(certificate);
+        var share = ClientAccess.GetShare(name, permissions);
         if (permissions is { AllowsNothing: true } && slots.GetAmount(share.Owner) >= Math.Max(1, slots.Reserve))
-            return Reject(ConnectionRejectionReason.TooManyClients, $"The client '{owner}' has no permissions: add it to Clients");
+            return Reject(ConnectionRejectionReason.TooManyClients, $"The client '{name}' has no permissions: add it to Clients");
 
         var obstacle = context.Network.FindShortage(Headroom.ForNode) is { } shortage ? $"At {self}, {shortage}"
             : slots.Fits(share) ? null

@@ -9,7 +9,7 @@ namespace RxRaft;
 /// <param name="background">Runs the work.</param>
 /// <param name="timers">Ends the pauses, and measures the work.</param>
 /// <remarks>A newer request replaces the one that waits, so slow checks form no queue.</remarks>
-internal sealed class BackgroundWorker(IScheduler background, IScheduler timers) : IDisposable
+internal sealed class ThrottledWorker(IScheduler background, IScheduler timers) : IDisposable
 {
     private readonly Lock gate = new();
     private readonly SerialDisposable timer = new();
