@@ -63,6 +63,10 @@ public sealed class DisasterRecoveryTests
         hosts.Generation = 1;
         foreach (var id in ids) Assert.Contains("set it to 2", (await Assert.ThrowsAnyAsync<Exception>(() => hosts.Start(id))).Message);
 
+        hosts.Stop(ids);
+        hosts.Generation = null;
+        Assert.Contains("set it to 2", (await Assert.ThrowsAnyAsync<Exception>(() => hosts.Start(1))).Message);
+
         async Task<string[]> RestartAndRead(int generation)
         {
             hosts.Stop(1, 2, 3);
@@ -70,6 +74,17 @@ public sealed class DisasterRecoveryTests
             await hosts.Start(1, 2, 3);
             return [.. await hosts.ReadEverywhere()];
         }
+    }
+
+    [Fact]
+    public async Task First_generation_does_not_hide_the_data_from_before_it()
+    {
+        using var hosts = await StartWithOneWrite();
+        hosts.Stop(1);
+
+        hosts.Generation = 1;
+
+        Assert.Contains("move its files", (await Assert.ThrowsAnyAsync<Exception>(() => hosts.Start(1))).Message);
     }
 
     [Fact]

@@ -8,18 +8,25 @@ namespace RxRaft.Hosting;
 /// <summary>The settings that one process uses: those of the cluster, without the changes that its options reject.</summary>
 /// <param name="Revision">The latest one that the process has looked at.</param>
 /// <param name="Values">Those of all sections, also of sections that the process does not take.</param>
-/// <remarks>A key moves only to a later value of the cluster, so nothing goes back in time. A change is taken or left as a whole.</remarks>
+/// <remarks>Each top section has values that it has once had in the cluster, and moves only to later ones.</remarks>
 internal sealed record AcceptedSettings(long Revision, SettingValues Values, ImmutableList<ChangeGroup> Rejected)
 {
     public static readonly AcceptedSettings None = new(0, SettingsState.Empty.Values, []);
 
     /// <summary>Returns where a starting process begins: before the changes that running processes have reported as rejected.</summary>
-    public static AcceptedSettings SkipRejected(SettingsState state)
+    /// <param name="hasOptions">Whether the process has the options that a report names.</param>
+    public static AcceptedSettings SkipRejected(SettingsState state, Func<string, bool> hasOptions)
     {
-        var revisions = state.FindRejectedRevisions();
+        var groups = state.FindRejectedChanges().FindAll(group => group.Reports.Exists(report => hasOptions(report.Options)));
+        var revisions = groups.SelectMany(group => group.Revisions).ToHashSet();
         var skipped = state.History.Reverse().Where(change => revisions.Contains(change.Number));
-        return new(state.Revision, Undo(state.Values, skipped), state.FindRejectedChanges());
+        return new(state.Revision, Undo(state.Values, skipped), groups);
     }
+
+    /// <summary>Returns a problem that no running process has reported for the same changes; null if there is none.</summary>
+    public InvalidOptions? FindUnreported(SettingsState state) => Rejected
+        .Find(group => !state.History.Exists(change => group.Revisions.Contains(change.Number) && change.HasReport(group.Problem!.Cause)))
+        ?.Problem;
 
     /// <summary>Takes all that is new or was rejected. If that is invalid as a whole, it tries the changes in their order.</summary>
     /// <param name="findProblem">Gets the values before and after a step. Returns null if the options accept the step.</param>
@@ -56,21 +63,29 @@ internal sealed record AcceptedSettings(long Revision, SettingValues Values, Imm
     }
 }
 
-/// <summary>A rejected change, and the later ones that share a key with it. They count as one, so that none is split.</summary>
+/// <summary>A rejected change, and the later ones in its top sections.</summary>
 /// <param name="Writes">The latest value of each of their keys.</param>
+/// <remarks>They count as one. Otherwise options could get a mix that nobody has set, such as an old account with a new password.</remarks>
 internal sealed record ChangeGroup(ImmutableList<long> Revisions, ImmutableList<Setting> Writes)
 {
     /// <summary>Why this process rejects them; null if it has not tried them.</summary>
     public InvalidOptions? Problem { get; init; }
 
-    /// <summary>Returns the groups that share no key with a change, and the change joined with all other groups.</summary>
+    /// <summary>Those in the cluster whose keys are not corrected yet. Empty once this process has tried the changes.</summary>
+    public ImmutableList<SettingsRejection> Reports { get; init; } = [];
+
+    /// <summary>Returns the groups that share no top section with a change, and the change joined with all other groups.</summary>
     public static (ImmutableList<ChangeGroup> Others, ChangeGroup Joined) Join(
         ImmutableList<ChangeGroup> groups, long revision, IReadOnlyList<Setting> writes)
     {
         var keys = writes.Select(write => write.Key).ToHashSet(SettingsKeys.Comparer);
-        var related = groups.FindAll(group => group.Writes.Exists(write => keys.Contains(write.Key)));
+        var sections = keys.Select(SettingsKeys.GetTopSection).ToHashSet(SettingsKeys.Comparer);
+        var related = groups.FindAll(group => group.Writes.Exists(write => sections.Contains(SettingsKeys.GetTopSection(write.Key))));
         var earlierWrites = related.SelectMany(group => group.Writes).Where(write => !keys.Contains(write.Key));
-        var joined = new ChangeGroup([.. related.SelectMany(group => group.Revisions), revision], [.. earlierWrites, .. writes]);
+        var joined = new ChangeGroup([.. related.SelectMany(group => group.Revisions), revision], [.. earlierWrites, .. writes])
+        {
+            Reports = [.. related.SelectMany(group => group.Reports).Where(report => !keys.Contains(report.Key))],
+        };
         return (groups.RemoveRange(related), joined);
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text;
 using System.Threading;
 using System.Threading.Tasks;
@@ -10,6 +11,12 @@ namespace RxRaft.Hosting;
 internal sealed class SettingsCalls(
     IRaftClient<SettingsState, SettingsCommand, SettingsResult> client, SettingsValidator validator, ILogger logger)
 {
+    /// <summary>Enough for the revisions of the whole history, and three names.</summary>
+    private const int MaxReportBytes = 8 << 10;
+
+    /// <summary>A client that may only read must not fill the log with copies of a report that is not applied yet.</summary>
+    private readonly ConcurrentDictionary<(ClientAccess Caller, Type Kind), bool> forwarding = [];
+
     private static ISerializer<SettingsCommand> Serializer => SettingsStateMachine.Instance.CommandSerializer;
 
     private RaftClient<SettingsState, SettingsCommand, SettingsResult>? Remote =>
@@ -34,7 +41,8 @@ internal sealed class SettingsCalls(
         var command = SettingsPart.Sign(Serializer.Deserialize(request), caller);
         if (command is SettingsCommand.Reject or SettingsCommand.Withdraw)
         {
-            if (!ReferenceEquals(SettingsStateMachine.Instance.Apply(state, command, context: default).State, state)) Report(command);
+            var hasEffect = !ReferenceEquals(SettingsStateMachine.Instance.Apply(state, command, context: default).State, state);
+            if (hasEffect && request.Length <= MaxReportBytes) _ = ForwardAsync(command, caller);
             return System.Array.Empty<byte>();
         }
 
@@ -49,6 +57,14 @@ internal sealed class SettingsCalls(
 
     private static string Describe(InvalidOptions invalid, string reason) =>
         $"'{invalid.Key}' would be invalid for {invalid.Options}, so nothing was changed: {reason}";
+
+    private async Task ForwardAsync(SettingsCommand report, ClientAccess caller)
+    {
+        if (!forwarding.TryAdd((caller, report.GetType()), true)) return;
+
+        await TryReportAsync(report).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        forwarding.TryRemove((caller, report.GetType()), out _);
+    }
 
     private async Task TryReportAsync(SettingsCommand report)
     {

@@ -43,10 +43,13 @@ internal sealed class SettingsLoader(
     /// <summary>Null until the first settings are published.</summary>
     private volatile AcceptedSettings? accepted;
 
-    /// <summary>The options that cannot be created any more from settings that this process has accepted.</summary>
+    /// <summary>The options for which a start would fail now.</summary>
     private volatile IReadOnlyList<InvalidOptions> brokenOptions = [];
 
     private SettingsState latest = SettingsState.Empty;
+
+    /// <summary>Whether a current state was published. Only then is this a running process, which can report a change.</summary>
+    private bool isFollowing;
 
     /// <summary>After this time the host starts without the current settings. Null to wait for them.</summary>
     public TimeSpan? StartTimeout { get; init; }
@@ -65,7 +68,8 @@ internal sealed class SettingsLoader(
 
         subscription.Disposable = client.States
             .RetryRequests(process.LeaseScheduler, failure => obstacle = failure.Message)
-            .Subscribe(next => OnState(next.State), loadedRevision.OnError, loadedRevision.OnCompleted);
+            .Do(next => OnState(next.State))
+            .Subscribe(_ => { }, loadedRevision.OnError, loadedRevision.OnCompleted);
 
         using var warnings = process.Time.CreateTimer(_ => logger.SettingsAwaited(obstacle), null, WarningInterval, WarningInterval);
         using var timeout = new LinkedTimeout(StartTimeout ?? Timeout.InfiniteTimeSpan, process.Time, cancellationToken);
@@ -83,6 +87,8 @@ internal sealed class SettingsLoader(
     {
         if (IsSwitchedOff)
             return HealthCheckResult.Degraded($"The settings of the cluster are ignored: remove {SettingsKeys.IgnoreSwitch}");
+        if (accepted is null && brokenOptions is [var invalid, ..])
+            return HealthCheckResult.Degraded($"The settings are not loaded: '{invalid.Key}' is invalid for {invalid.Options}");
         if (accepted is null)
             return new(hasStoppedWaiting ? HealthStatus.Degraded : context.Registration.FailureStatus,
                 $"The settings are not loaded yet: {obstacle}");
@@ -92,7 +98,7 @@ internal sealed class SettingsLoader(
         if (accepted.Rejected is [{ Problem: { } rejected }, ..])
             return HealthCheckResult.Degraded($"{loaded}, without the change of '{rejected.Key}': it is invalid for {rejected.Options}");
         if (brokenOptions is [var broken, ..])
-            return HealthCheckResult.Degraded($"{loaded}, but {broken.Options} cannot be created any more: the log says why");
+            return HealthCheckResult.Degraded($"{loaded}, but {broken.Options} cannot be created from the current ones: see the log");
         return problem is null
             ? HealthCheckResult.Healthy(loaded)
             : HealthCheckResult.Degraded($"{loaded}, and may be out of date: {problem}");
@@ -120,6 +126,9 @@ internal sealed class SettingsLoader(
         + $"this process does not use these options, name its sections in AddSettings. The cause: {invalid.Failure.Message}",
         invalid.Failure);
 
+    private static IEnumerable<InvalidOptions> FindNew(IEnumerable<InvalidOptions> earlier, IEnumerable<InvalidOptions> now) =>
+        now.ExceptBy(earlier.Select(one => (one.Options, one.Key)), one => (one.Options, one.Key));
+
     /// <summary>Takes what any node in reach has. If none answers, the host starts with its other sources alone.</summary>
     private async Task LoadStaleAsync(CancellationToken cancellationToken)
     {
@@ -145,7 +154,8 @@ internal sealed class SettingsLoader(
         lock (gate)
         {
             // A restore can repeat a revision with other values.
-            var isKnown = accepted?.Revision == state.Revision && SettingsState.FindChangedKeys(latest.Values, state.Values) is [];
+            var isKnown = isFollowing && latest.Revision == state.Revision
+                && SettingsState.FindChangedKeys(latest.Values, state.Values) is [];
             latest = state;
             if (!isKnown) Load(isRetry: false);
         }
@@ -157,49 +167,72 @@ internal sealed class SettingsLoader(
         {
             if (accepted is not null) return;
 
-            latest = state with { Values = state.Values.WithComparers(SettingsKeys.Comparer) };     // the result of a query has lost it
-            if (PublishFirstOrFindProblem() is { } invalid) throw CreateStartFailure(invalid);
+            // The result of a query has lost the comparer.
+            var stale = state with { Values = state.Values.WithComparers(SettingsKeys.Comparer) };
+            if (PublishFirstOrFindProblem(stale) is { } invalid) throw CreateStartFailure(invalid);
         }
     }
 
+    /// <remarks>The first current state counts as a start also after the timeout. The process has not seen the changes before it.</remarks>
     private void Load(bool isRetry)
     {
-        if (accepted is not null || hasStoppedWaiting)
+        if (isFollowing)
         {
             Follow();
             return;
         }
 
-        if (PublishFirstOrFindProblem() is not { } invalid) return;
-
-        if (isRetry) loadedRevision.OnError(CreateStartFailure(invalid));
-        else retry.Disposable ??= ScheduleRetry();
+        var invalid = PublishFirstOrFindProblem(latest);
+        isFollowing = invalid is null;
+        if (invalid is null)
+        {
+            retry.Disposable = accepted!.Rejected.IsEmpty ? null : ScheduleRetry();
+        }
+        else if (hasStoppedWaiting)
+        {
+            SetBrokenOptions([invalid]);
+            retry.Disposable = ScheduleRetry();
+        }
+        else if (isRetry)
+        {
+            loadedRevision.OnError(CreateStartFailure(invalid));
+        }
+        else
+        {
+            retry.Disposable ??= ScheduleRetry();
+        }
     }
 
-    /// <returns>Null if the settings are published; otherwise options that reject a change which no process has reported.</returns>
-    private InvalidOptions? PublishFirstOrFindProblem()
+    /// <returns>Null if the settings are published; otherwise options that reject a change for a cause that nobody has reported.</returns>
+    private InvalidOptions? PublishFirstOrFindProblem(SettingsState state)
     {
-        var (next, dryRun) = Advance(AcceptedSettings.SkipRejected(latest));
-        if (validator.FindInvalid(SettingsState.Empty.Values, dryRun).FirstOrDefault() is { } invalid) return invalid;
+        // The first dry run creates the services that the setups need. These may read the configuration, and keep what they find.
+        var start = AcceptedSettings.SkipRejected(state, validator.HasOptions);
+        if (!hasStoppedWaiting) provider.Preview(start.Values);
+        if (!start.Rejected.IsEmpty) validator.BindAll(start.Values);
 
-        Publish(next, dryRun, broken: []);
-        return null;
+        var (next, dryRun) = Advance(start, state);
+        var invalid = next.FindUnreported(state) ?? validator.FindInvalid(SettingsState.Empty.Values, dryRun).FirstOrDefault();
+        if (invalid is null) Publish(next, dryRun, broken: []);
+        else provider.Preview(null);
+        return invalid;
     }
 
     private void Follow()
     {
-        var before = accepted ?? AcceptedSettings.None;
-        if (accepted is not null) LogChanges(latest, after: before.Revision);
-        var (next, dryRun) = Advance(before);
+        var before = accepted!;
+        LogChanges(latest, after: before.Revision);
+        var (next, dryRun) = Advance(before, latest);
         Publish(next, dryRun, [.. validator.FindInvalid(SettingsState.Empty.Values, dryRun)]);
         Report(before, next);
+        retry.Disposable = next.Rejected.IsEmpty && brokenOptions is [] ? null : ScheduleRetry();
     }
 
     /// <returns>Also the dry run of the values that are accepted.</returns>
-    private (AcceptedSettings Next, DryRun DryRun) Advance(AcceptedSettings before)
+    private (AcceptedSettings Next, DryRun DryRun) Advance(AcceptedSettings before, SettingsState state)
     {
         DryRun? lastValid = null;
-        var next = before.Advance(latest, FindProblem);
+        var next = before.Advance(state, FindProblem);
         return (next, lastValid ?? validator.BindAll(next.Values));
 
         InvalidOptions? FindProblem(SettingValues from, SettingValues to)
@@ -226,7 +259,7 @@ internal sealed class SettingsLoader(
     private void Publish(AcceptedSettings next, DryRun dryRun, IReadOnlyList<InvalidOptions> broken)
     {
         foreach (var one in FindNew(GetProblems(accepted), GetProblems(next))) logger.SettingsRejected(one.Failure, one.Key, one.Options);
-        foreach (var one in FindNew(brokenOptions, broken)) logger.SettingsBecameInvalid(one.Failure, one.Key, one.Options);
+        SetBrokenOptions(broken);
         try
         {
             provider.Publish(dryRun);
@@ -236,22 +269,28 @@ internal sealed class SettingsLoader(
             logger.SettingsListenerFailed(failure.Flatten());
         }
 
-        (accepted, brokenOptions) = (next, broken);
-        retry.Disposable = next.Rejected.IsEmpty && broken is [] ? null : ScheduleRetry();
+        accepted = next;
         loadedRevision.OnNext(next.Revision);
 
         static IEnumerable<InvalidOptions> GetProblems(AcceptedSettings? settings) =>
             settings?.Rejected.Select(group => group.Problem!) ?? [];
+    }
 
-        static IEnumerable<InvalidOptions> FindNew(IEnumerable<InvalidOptions> earlier, IEnumerable<InvalidOptions> now) =>
-            now.ExceptBy(earlier.Select(one => (one.Options, one.Key)), one => (one.Options, one.Key));
+    private void SetBrokenOptions(IReadOnlyList<InvalidOptions> broken)
+    {
+        foreach (var one in FindNew(brokenOptions, broken)) logger.SettingsBecameInvalid(one.Failure, one.Key, one.Options);
+        brokenOptions = broken;
     }
 
     private void Report(AcceptedSettings before, AcceptedSettings next)
     {
-        var reportable = latest.History.Where(SettingsStateMachine.HasRoomForReport).Select(change => change.Number).ToHashSet();
-        foreach (var group in next.Rejected.Where(group => group.Revisions.Exists(reportable.Contains)))
-            calls.Report(new SettingsCommand.Reject(group.Revisions, new(process.Name, group.Problem!.Options, group.Problem.Key)));
+        foreach (var group in next.Rejected)
+        {
+            var report = new SettingsRejection(process.Name, group.Problem!.Options, group.Problem.Key, group.Problem.Cause);
+            var changes = latest.History.Where(change => group.Revisions.Contains(change.Number));
+            if (changes.Any(change => SettingsStateMachine.TakesReport(change, report.Cause)))
+                calls.Report(new SettingsCommand.Reject(group.Revisions, report));
+        }
 
         var taken = before.Rejected.SelectMany(group => group.Revisions).Except(next.Rejected.SelectMany(group => group.Revisions));
         if (taken.ToList() is [_, ..] revisions) calls.Report(new SettingsCommand.Withdraw([.. revisions], process.Name));
@@ -268,6 +307,10 @@ internal sealed class SettingsLoader(
         catch (ObjectDisposedException)
         {
             // The host is being disposed.
+        }
+        catch (Exception failure)
+        {
+            loadedRevision.OnError(failure);        // an exception in a timer would end the process
         }
     }
 

@@ -11,7 +11,7 @@ internal static partial class SettingsLog
     [LoggerMessage(81, LogLevel.Error, "The setting '{Key}' is invalid for {Options}, so this process rejects its change: correct it")]
     public static partial void SettingsRejected(this ILogger logger, Exception failure, string key, string options);
 
-    [LoggerMessage(88, LogLevel.Error, "{Options} cannot be created any more, so this process would not start again: look at '{Key}'")]
+    [LoggerMessage(88, LogLevel.Error, "{Options} cannot be created from the current settings, so a start would fail: look at '{Key}'")]
     public static partial void SettingsBecameInvalid(this ILogger logger, Exception failure, string key, string options);
 
     [LoggerMessage(89, LogLevel.Information, "The change of a client was refused, because '{Key}' would be invalid for {Options}")]

@@ -18,6 +18,9 @@ internal sealed class SettingsProvider(string[] sections) : ConfigurationProvide
     /// <summary>The dry run of the values that are being published; null at other times.</summary>
     private volatile DryRun? reloading;
 
+    /// <summary>The values of which the listeners know.</summary>
+    private SettingValues published = SettingsState.Empty.Values;
+
     private IConfigurationRoot? root;
 
     /// <summary>Whether this thread is in the setup of options, and other options must come from the same values as those.</summary>
@@ -55,9 +58,10 @@ internal sealed class SettingsProvider(string[] sections) : ConfigurationProvide
     /// <remarks>A reload creates all options again. Polly 8.9.1 then closes its open circuits, so none may be needless.</remarks>
     public void Publish(DryRun accepted)
     {
-        if (SettingsState.FindChangedKeys(current.All, accepted.Values) is []) return;
-
         current = new(accepted.Values);
+        if (SettingsState.FindChangedKeys(published, accepted.Values) is []) return;
+
+        published = accepted.Values;
 
         // Microsoft.FeatureManagement 4.8.0 reads this property instead of calling TryGet, if it merges the flags of several sources.
         Data = current.Values.ToDictionary(pair => pair.Key, string? (pair) => pair.Value, SettingsKeys.Comparer);
@@ -71,6 +75,10 @@ internal sealed class SettingsProvider(string[] sections) : ConfigurationProvide
             reloading = null;
         }
     }
+
+    /// <summary>Shows values to all readers, but tells no listener. Only while the host starts.</summary>
+    /// <param name="values">All settings of the cluster; null to show the published ones again.</param>
+    public void Preview(SettingValues? values) => current = new(values is null ? published : SelectOwnSections(values));
 
     /// <summary>Returns what stands in for options whose setup fails during <see cref="Publish"/>; otherwise null.</summary>
     /// <param name="latest">Their instance so far. It is still right if the dry run has failed, because they read no changed key.</param>
@@ -139,8 +147,6 @@ internal sealed class SettingsProvider(string[] sections) : ConfigurationProvide
         public static readonly View Empty = new(SettingsState.Empty.Values);
 
         private readonly string[] replaced = [.. all.Keys.Select(SettingsKeys.FindReplacedSection).OfType<string>()];
-
-        public SettingValues All { get; } = all;
 
         public SettingValues Values { get; } = all.RemoveRange(all.Keys.Where(key => SettingsKeys.FindReplacedSection(key) is not null));
 

@@ -40,7 +40,7 @@ internal sealed record SettingsState(long Revision, SettingValues Values)
     }
 
     /// <summary>Returns the rejected changes that are not corrected yet.</summary>
-    /// <remarks>A later change of one of their keys corrects them, unless it is rejected too.</remarks>
+    /// <remarks>A later change of the reported key corrects them, unless it is rejected too.</remarks>
     public ImmutableList<ChangeGroup> FindRejectedChanges()
     {
         if (History.TrueForAll(change => change.Rejections.IsEmpty)) return [];
@@ -49,7 +49,8 @@ internal sealed record SettingsState(long Revision, SettingValues Values)
         {
             var writes = step.Change.Replaced.ConvertAll(old => old with { Value = step.After.GetValueOrDefault(old.Key) });
             var (others, joined) = ChangeGroup.Join(groups, step.Change.Number, writes);
-            return step.Change.Rejections.IsEmpty ? others : others.Add(joined);
+            var reports = joined.Reports.Union(step.Change.Rejections).ToImmutableList();
+            return reports.IsEmpty ? others : others.Add(joined with { Reports = reports });
         });
     }
 
@@ -62,19 +63,22 @@ internal sealed record SettingsState(long Revision, SettingValues Values)
 /// <param name="Replaced">Each key that it has changed, with the value before.</param>
 internal sealed record SettingsRevision(long Number, DateTimeOffset Date, string Author, ImmutableList<Setting> Replaced)
 {
-    /// <summary>The first processes that have reported that they do not use it.</summary>
+    /// <summary>For each cause, the first process that has reported that it does not use the change.</summary>
     public ImmutableList<SettingsRejection> Rejections { get; init; } = [];
 
     /// <summary>Also counts the reports that were withdrawn.</summary>
     public int ReportCount { get; init; }
+
+    public bool HasReport(ulong cause) => Rejections.Exists(report => report.Cause == cause);
 
     public IEnumerable<string> GetTopSections() =>
         Replaced.Select(old => SettingsKeys.GetTopSection(old.Key)).Distinct(SettingsKeys.Comparer);
 }
 
 /// <summary>The report of a process whose options reject a change.</summary>
-/// <param name="Key">The most likely cause.</param>
-internal sealed record SettingsRejection(string Process, string Options, string Key);
+/// <param name="Key">The setting that has most likely made them invalid.</param>
+/// <param name="Cause">See <see cref="InvalidOptions.Cause"/>.</param>
+internal sealed record SettingsRejection(string Process, string Options, string Key, ulong Cause);
 
 /// <summary>A change as operators see it.</summary>
 /// <param name="Rejections">Empty once the change is corrected.</param>

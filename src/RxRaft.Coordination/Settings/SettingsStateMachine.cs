@@ -27,9 +27,9 @@ internal sealed class SettingsStateMachine()
 
     public override SettingsState InitialState => SettingsState.Empty;
 
-    /// <summary>Whether a change can get the report of a further process.</summary>
-    public static bool HasRoomForReport(SettingsRevision change) =>
-        change.Rejections.Count < MaxRejectionsPerChange && change.ReportCount < MaxReportsPerChange;
+    /// <summary>Whether a report would be recorded for a change.</summary>
+    public static bool TakesReport(SettingsRevision change, ulong cause) =>
+        !change.HasReport(cause) && change.Rejections.Count < MaxRejectionsPerChange && change.ReportCount < MaxReportsPerChange;
 
     public override (SettingsState State, SettingsResult Result) Apply(SettingsState state, SettingsCommand command, ApplyContext context)
     {
@@ -144,14 +144,13 @@ internal sealed class SettingsStateMachine()
 
     private static (SettingsState, SettingsResult) Reject(SettingsState state, SettingsCommand.Reject reject)
     {
-        var (process, options, key) = reject.Report;
+        var (process, options, key, cause) = reject.Report;
         if (SettingsKeys.FindProblem(new(key, Value: null)) is { } problem) return (state, new(SettingsOutcome.Invalid, problem));
 
-        var report = new SettingsRejection(ForeignNames.Clean(process), ForeignNames.Clean(options), key);
-        return Update(state, reject.Revisions, change =>
-            HasRoomForReport(change) && !change.Rejections.Exists(known => known.Process == report.Process)
-                ? change with { Rejections = change.Rejections.Add(report), ReportCount = change.ReportCount + 1 }
-                : change);
+        var report = new SettingsRejection(ForeignNames.Clean(process), ForeignNames.Clean(options), key, cause);
+        return Update(state, reject.Revisions, change => TakesReport(change, cause)
+            ? change with { Rejections = change.Rejections.Add(report), ReportCount = change.ReportCount + 1 }
+            : change);
     }
 
     private static (SettingsState, SettingsResult) Withdraw(SettingsState state, SettingsCommand.Withdraw withdraw) =>

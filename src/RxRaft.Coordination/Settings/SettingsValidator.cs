@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Collections.Generic;
 using System.Diagnostics.CodeAnalysis;
 using System.Linq;
+using System.Reactive.Disposables;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using SettingValues = System.Collections.Immutable.ImmutableSortedDictionary<string, string>;
@@ -10,7 +11,11 @@ namespace RxRaft.Hosting;
 
 /// <summary>Options of this process that cannot be created from some settings.</summary>
 /// <param name="Key">The setting that is the most likely cause.</param>
-internal sealed record InvalidOptions(string Options, string Key, Exception Failure);
+internal sealed record InvalidOptions(string Options, string Key, Exception Failure)
+{
+    /// <summary>A hash of the options and the failure, whose message may quote a secret. Equal in all processes of a release.</summary>
+    public ulong Cause => StableHash.Compute($"{Options} {Failure.GetType()} {Failure.Message}");
+}
 
 /// <summary>One attempt to create options. It has either the instance or the failure.</summary>
 /// <param name="ReadPaths">The keys and sections that these options read.</param>
@@ -37,6 +42,8 @@ internal sealed class SettingsValidator(IServiceProvider services, IServiceColle
 
     private List<OptionsId> AllOptions => field ??= FindAllOptions();
 
+    public bool HasOptions(string name) => AllOptions.Exists(options => ForeignNames.Clean($"{options}") == name);
+
     /// <param name="values">All settings of the cluster.</param>
     public DryRun BindAll(SettingValues values)
     {
@@ -61,16 +68,18 @@ internal sealed class SettingsValidator(IServiceProvider services, IServiceColle
 
         // First with values that are stored: the setup of options may fill a cache, such as that of IOptions<T>, and it must not keep
         // values that are then refused.
-        var before = AcceptedSettings.SkipRejected(state).Values;
-        var accepted = BindAll(before);
-        if (!FindInvalid(state.Values, BindAll(after)).Any()) return null;
+        var (stored, changed) = (BindAll(state.Values), BindAll(after));
+        if (!FindInvalid(state.Values, changed).Any()) return null;
+        if (FindWorse(stored, changed) is { } invalid) return invalid;
 
-        // An earlier rejected change must not block a change of another key, or a part of its own correction.
-        var alone = BindAll(SettingsState.Overwrite(before, writes));
-        return alone.Bindings
-            .Where((binding, index) => IsWorse(accepted.Bindings[index].Failure, binding.Failure))
-            .Select(binding => FindInvalid(accepted.Values, alone.Values, binding))
-            .FirstOrDefault(invalid => invalid is not null);
+        // These options reject an earlier change. That must not hide a second mistake.
+        var skipping = AcceptedSettings.SkipRejected(state, HasOptions).Values;
+        return FindWorse(BindAll(skipping), BindAll(SettingsState.Overwrite(skipping, writes)));
+
+        InvalidOptions? FindWorse(DryRun first, DryRun second) => second.Bindings
+            .Where((binding, index) => IsWorse(first.Bindings[index].Failure, binding.Failure))
+            .Select(binding => FindInvalid(first.Values, second.Values, binding))
+            .FirstOrDefault(found => found is not null);
 
         // Options that lack required values may need several changes to become valid. But each value must be readable.
         static bool IsWorse(Exception? before, Exception? after) =>
@@ -92,12 +101,20 @@ internal sealed class SettingsValidator(IServiceProvider services, IServiceColle
         }
     }
 
+    /// <remarks>A synchronous disposal throws for a service that is only <see cref="IAsyncDisposable"/>. Nothing needs its end.</remarks>
+    private static IDisposable DisposeLater(AsyncServiceScope scope) => Disposable.Create(() => _ = scope.DisposeAsync().AsTask());
+
     private InvalidOptions? FindInvalid(SettingValues before, SettingValues after, Binding binding)
     {
         if (binding.Failure is not { } failure) return null;
 
         var suspects = SettingsState.FindChangedKeys(before, after).FindAll(binding.Reads);
         if (suspects is []) return null;
+
+        // Some setups work only within a request. Then no value is to blame.
+        var neverWorks = !binding.AreAllPathsKnown && failure is not OptionsValidationException
+            && Bind(binding.Id, before).Failure?.Message == failure.Message;
+        if (neverWorks) return null;
 
         var cause = suspects is [_] ? null : suspects.Take(MaxSuspects).FirstOrDefault(IsValidWithout);
         return new($"{binding.Id}", cause ?? suspects[0], failure);
@@ -109,7 +126,8 @@ internal sealed class SettingsValidator(IServiceProvider services, IServiceColle
     private Binding Bind(OptionsId options, SettingValues values)
     {
         // Scoped services, such as snapshots of other options, must not keep the values of an earlier attempt.
-        using var scope = services.CreateScope();
+        var scope = services.CreateAsyncScope();
+        using var disposal = DisposeLater(scope);
         var creator = FindCreator(scope, options.Type);
         var paths = new System.Collections.Generic.HashSet<string>(SettingsKeys.Comparer);
         try
@@ -128,7 +146,8 @@ internal sealed class SettingsValidator(IServiceProvider services, IServiceColle
 
     private List<OptionsId> FindAllOptions()
     {
-        using var scope = services.CreateScope();
+        var scope = services.CreateAsyncScope();
+        using var disposal = DisposeLater(scope);
         var types = registrations.Select(registration => registration.ServiceType)
             .Where(type => type.IsConstructedGenericType && type.GetGenericTypeDefinition() == typeof(IOptionsChangeTokenSource<>))
             .Select(source => source.GenericTypeArguments[0])

@@ -8,17 +8,22 @@ namespace RxRaft.Hosting;
 /// <remarks>Only a restored cluster that serves leaves such a file. So a mistyped generation, or a failed restore, can be undone.</remarks>
 internal static class DataGenerations
 {
-    private const string Prefix = "generation-", Suffix = ".restored";
+    private const string Prefix = "generation-", Suffix = ".restored", Option = nameof(RaftOptions.DataGeneration);
 
-    /// <summary>Returns the directory of a generation.</summary>
-    /// <exception cref="ArgumentException">A restore has replaced its data.</exception>
-    public static string ResolveDirectory(string volume, int generation)
+    /// <summary>Returns the directory of a generation, or without one the volume itself.</summary>
+    /// <exception cref="ArgumentException">The data is in another directory.</exception>
+    public static string ResolveDirectory(string volume, int? generation)
     {
-        var marks = Directory.Exists(volume) ? Directory.GetFiles(volume, $"{Prefix}*{Suffix}") : [];
-        var current = marks.Select(ParseGeneration).DefaultIfEmpty().Max();
-        return current <= generation ? GetDirectory(volume, generation) : throw new ArgumentException(TextFormat.Invariant(
-            $"Raft: {nameof(RaftOptions.DataGeneration)} is {generation}, but a restore has replaced that data: set it to {current}. ")
-            + "With the Helm chart, set 'generation' in your values, and upgrade with --no-hooks");
+        var files = Directory.Exists(volume) ? Directory.GetFiles(volume, "*", new EnumerationOptions()) : [];
+        var current = files.Select(ParseGeneration).DefaultIfEmpty().Max();
+        if (current > (generation ?? 0))
+            throw new ArgumentException(
+                TextFormat.Invariant($"Raft: a restore has replaced the data that {Option} names: set it to {current}. ")
+                + "With the Helm chart, set 'generation' in your values, and upgrade with --no-hooks");
+        if (generation == 1 && files.Any(file => Path.GetFileName(file) == StorageFileNames.Identity))
+            throw new ArgumentException($"Raft: {Option} is 1, but {volume} itself has the data: move its files into {Prefix}1 there");
+
+        return generation is { } number ? GetDirectory(volume, number) : volume;
     }
 
     /// <summary>Records that a restored cluster has served from a generation.</summary>
@@ -32,6 +37,8 @@ internal static class DataGenerations
     private static string GetDirectory(string volume, int generation) =>
         Path.Combine(volume, TextFormat.Invariant($"{Prefix}{generation}"));
 
-    private static int ParseGeneration(string mark) =>
-        int.TryParse(Path.GetFileName(mark)[Prefix.Length..^Suffix.Length], CultureInfo.InvariantCulture, out var number) ? number : 0;
+    /// <returns>0 for any other file.</returns>
+    private static int ParseGeneration(string path) =>
+        Path.GetFileName(path) is var name && name.StartsWith(Prefix, StringComparison.Ordinal) && Path.GetExtension(name) == Suffix
+        && int.TryParse(name[Prefix.Length..^Suffix.Length], CultureInfo.InvariantCulture, out var number) ? number : 0;
 }

@@ -100,11 +100,8 @@ internal sealed class SystemEnvironment(ILoggerFactory loggerFactory, IHostEnvir
             return (new InMemoryStorage(), () => { });
         }
 
-        if (options.DataGeneration is { } number)
-        {
-            generation = (directory, number);
-            directory = DataGenerations.ResolveDirectory(directory, number);
-        }
+        if (options.DataGeneration is { } number) generation = (directory, number);
+        directory = DataGenerations.ResolveDirectory(directory, options.DataGeneration);
 
         var storage  = FileStorage.Open(directory, resolved.Cluster, resolved.NodeId, options.Storage);
         var recovery = storage.RecoveryReport;

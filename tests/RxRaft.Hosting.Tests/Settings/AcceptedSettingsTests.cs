@@ -20,7 +20,8 @@ public sealed class AcceptedSettingsTests
             for (var revision = 1; revision <= 60; revision++)
             {
                 var writes = Enumerable.Range(0, 1 + random.NextInt(2))
-                    .Select(_ => new Setting($"K{random.NextInt(6)}", random.NextBool(0.15) ? $"{revision}{Mark}" : $"{revision}"));
+                    .Select(_ => new Setting(
+                        $"S{random.NextInt(4)}:K{random.NextInt(2)}", random.NextBool(0.15) ? $"{revision}{Mark}" : $"{revision}"));
                 state = Apply(state, new SettingsCommand.Change([], [.. writes]));
                 if (random.NextBool(0.5)) continue;
 
@@ -30,8 +31,10 @@ public sealed class AcceptedSettingsTests
                 Assert.True(IsWhole(state, next.Values), $"Seed {seed}: a change is split");
 
                 running = next;
-                foreach (var group in running.Rejected) state = Apply(state, new SettingsCommand.Reject(group.Revisions, new("", "", "K")));
-                var started = AcceptedSettings.SkipRejected(state).Advance(state, FindProblem);
+                foreach (var (revisions, problem) in running.Rejected.Select(group => (group.Revisions, group.Problem!)))
+                    state = Apply(state, new SettingsCommand.Reject(revisions, new("", "", problem.Key, problem.Cause)));
+                var started = AcceptedSettings.SkipRejected(state, hasOptions: _ => true).Advance(state, FindProblem);
+                Assert.True(started.FindUnreported(state) is null, $"Seed {seed}: a start fails");
                 Assert.True(started.Values.SequenceEqual(running.Values), $"Seed {seed}: a starting process has other values");
             }
         }
@@ -41,7 +44,9 @@ public sealed class AcceptedSettingsTests
         SettingsStateMachine.Instance.Apply(state, command, context: default).State;
 
     private static InvalidOptions? FindProblem(SettingValues before, SettingValues after) =>
-        after.Values.Any(value => value.EndsWith(Mark, StringComparison.Ordinal)) ? new("", "", new FormatException()) : null;
+        after.FirstOrDefault(one => one.Value.EndsWith(Mark, StringComparison.Ordinal)).Key is { } key
+            ? new("", key, new FormatException(key))
+            : null;
 
     /// <summary>Whether each change with a key in use has also set its other keys, unless later ones have set them again.</summary>
     private static bool IsWhole(SettingsState state, IReadOnlyDictionary<string, string> values) => values.Values.Select(int.Parse)

@@ -54,6 +54,18 @@ public sealed class InvalidSettingTests : IDisposable
     }
 
     [Fact]
+    public void Report_of_a_client_does_not_weaken_the_check_at_the_nodes()
+    {
+        cluster = new(services =>
+            services.AddOptions<OrderLimits>().BindConfiguration("Limits").Validate(limits => limits.MaxItems < limits.MaxPrice));
+        Cluster.AddClient("web", (services, _) =>
+            services.AddOptions<OrderLimits>().BindConfiguration("Limits").Validate(limits => limits.MaxPrice >= 50));
+        Cluster.Set("Limits:MaxPrice", "10");
+
+        Assert.Throws<ArgumentException>(() => Cluster.Set(MaxItems, "20"));
+    }
+
+    [Fact]
     public void Removal_of_a_required_value_is_refused()
     {
         cluster = new(services => services.AddOptions<OrderLimits>().BindConfiguration("Limits").Validate(limits => limits.MaxItems > 5));

@@ -1,7 +1,10 @@
 using System.IO;
 using System.Linq;
+using System.Threading.Tasks;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Options;
 using RxRaft.Testing;
 
 namespace RxRaft.Hosting;
@@ -17,15 +20,17 @@ public sealed class RejectedChangeTests : IDisposable
     public void Dispose() => cluster.Dispose();
 
     [Fact]
-    public void Running_process_keeps_its_value_and_takes_later_changes_of_other_keys()
+    public void Running_process_keeps_its_value_and_takes_later_changes_only_of_other_sections()
     {
         var web = AddClient("web");
         cluster.Set(MaxItems, "20");
 
         cluster.Set(MaxItems, Typo);
         cluster.Set(MaxPrice, "99");
+        cluster.Set("Colour", "green");
 
-        Assert.Equal((20, 99, HealthStatus.Degraded), Read(web));
+        Assert.Equal((20, 50, HealthStatus.Degraded), Read(web));
+        Assert.Equal("green", cluster.Nodes.Use(web, (IConfiguration all) => all["Colour"]));
     }
 
     [Fact]
@@ -36,14 +41,15 @@ public sealed class RejectedChangeTests : IDisposable
         cluster.Set(MaxItems, Typo);
         cluster.Set(MaxItems, "1.000");
         cluster.Nodes.Cluster.Kill(web);
+        cluster.Set(MaxPrice, "99");
 
         for (var price = 0; price <= 2 * SettingsStateMachine.MaxRevisions; price++)
             cluster.Nodes.Call(
-                cluster.Nodes.Leader, (RaftSettings all) => all.TryChangeAsync(new SettingsChange().Set(MaxPrice, $"{price}")));
+                cluster.Nodes.Leader, (RaftSettings all) => all.TryChangeAsync(new SettingsChange().Set("Price", $"{price}")));
         cluster.Nodes.TakeSnapshots();
         cluster.Nodes.Deploy(services => services.AddRaft(_ => { }).AddSettings(), cluster.Nodes.Cluster.Nodes);
 
-        Assert.Equal((20, 200, HealthStatus.Degraded), Read(AddClient("late")));
+        Assert.Equal((20, 50, HealthStatus.Degraded), Read(AddClient("late")));
     }
 
     [Fact]
@@ -73,16 +79,78 @@ public sealed class RejectedChangeTests : IDisposable
     }
 
     [Fact]
-    public void Start_outlasts_a_setup_that_fails_for_a_moment()
+    public void Report_of_another_error_does_not_let_a_stricter_release_start()
+    {
+        var old = AddClient("old");
+        setupFailures = int.MaxValue;
+        cluster.Set(MaxItems, "500");
+        cluster.Nodes.Cluster.Kill(old);
+        (setupFailures, largestCount) = (0, 100);
+
+        var web = AddClient("web");
+        cluster.Nodes.Advance(6);
+
+        Assert.Equal((1, false), (GetReports().Length, web.IsRunning));
+    }
+
+    [Fact]
+    public void Stricter_release_that_has_started_without_a_quorum_takes_no_older_value_and_reports_nothing()
     {
         cluster.Set(MaxItems, "20");
-        (setupsBeforeFailure, setupFailures) = (0, int.MaxValue);
-        var web = AddClient("web");
-
-        setupFailures = 0;
+        cluster.Set(MaxItems, "500");
+        largestCount = 100;
+        cluster.Nodes.Cluster.Nodes.ToList().ForEach(cluster.Nodes.Cluster.Kill);
+        var web = AddClient("web", startTimeout: TimeSpan.FromSeconds(1));
         cluster.Nodes.Advance(5);
 
-        Assert.Equal((20, 50, HealthStatus.Healthy), Read(web));
+        cluster.Nodes.Cluster.Nodes.ToList().ForEach(cluster.Nodes.Cluster.Restart);
+        cluster.Nodes.Advance(20);
+
+        Assert.Equal((5, 50, HealthStatus.Degraded), Read(web));
+        Assert.Empty(GetReports());
+        cluster.Set(MaxItems, "30");
+        Assert.Equal((30, 50, HealthStatus.Healthy), Read(web));
+    }
+
+    [Fact]
+    public void Setup_that_works_only_within_a_request_fails_no_start_and_rejects_no_change()
+    {
+        cluster.Set(MaxItems, "20");
+        var web = cluster.AddClient("web", (services, _) =>
+            services.AddOptions<OrderLimits>().BindConfiguration("Limits").PostConfigure(_ => throw new IOException("No request")));
+
+        cluster.Set(MaxItems, "30");
+
+        Assert.Equal(HealthStatus.Healthy, cluster.GetHealth(web).Status);
+    }
+
+    [Fact]
+    public void Service_that_a_setup_needs_sees_the_settings_and_may_be_disposed_asynchronously()
+    {
+        cluster.Set(MaxItems, "20");
+
+        var web = cluster.AddClient("web", (services, _) =>
+        {
+            OrderLimits.Bind(services.AddTransient<Vault>());
+            services.AddOptions<OrderLimits.Uplink>().BindConfiguration("Uplink").Configure<Vault>((_, _) => { });
+        });
+
+        Assert.True(cluster.HasStarted(web));
+        Assert.Equal(20, cluster.Nodes.Use(web, (IOptions<OrderLimits> first) => first.Value.MaxItems));
+    }
+
+    [Fact]
+    public void Start_waits_a_moment_for_the_report_of_a_running_process()
+    {
+        var old = AddClient("old");
+        cluster.Nodes.Cluster.Pause(old, TimeSpan.FromSeconds(3));
+        cluster.Set(MaxItems, Typo);
+        var web = AddClient("web");
+        Assert.False(cluster.HasStarted(web));
+
+        cluster.Nodes.Advance(3);
+
+        Assert.Equal((5, 50, HealthStatus.Degraded), Read(web));
     }
 
     [Fact]
@@ -94,7 +162,7 @@ public sealed class RejectedChangeTests : IDisposable
         cluster.Change(new SettingsChange().Set(MaxItems, Typo).Set(MaxPrice, "99"));
 
         Assert.Equal((5, 50, HealthStatus.Degraded), Read(web));
-        Assert.Equal([(nameof(OrderLimits), MaxItems), (nameof(OrderLimits), MaxItems)], GetReports());
+        Assert.Equal([(nameof(OrderLimits), MaxItems)], GetReports());
         cluster.Set(MaxItems, "1000");
         Assert.Equal((1000, 99, HealthStatus.Healthy), Read(web));
         Assert.Empty(GetReports());
@@ -151,10 +219,11 @@ public sealed class RejectedChangeTests : IDisposable
     }
 
     /// <summary>Its setup fails before it has read any key.</summary>
-    private SimulatedClient AddClient(string name) => cluster.AddClient(name, (services, _) => services.AddOptions<OrderLimits>()
-        .Configure(_ => { if (setupFailures > 0 && setupsBeforeFailure-- <= 0) FailOnce(); })
-        .BindConfiguration("Limits")
-        .Validate(limits => limits.MaxItems <= largestCount));
+    private SimulatedClient AddClient(string name, TimeSpan? startTimeout = null) =>
+        cluster.AddClient(name, startTimeout: startTimeout, register: (services, _) => services.AddOptions<OrderLimits>()
+            .Configure(_ => { if (setupFailures > 0 && setupsBeforeFailure-- <= 0) FailOnce(); })
+            .BindConfiguration("Limits")
+            .Validate(limits => limits.MaxItems <= largestCount));
 
     private void FailOnce()
     {
@@ -170,4 +239,11 @@ public sealed class RejectedChangeTests : IDisposable
 
     private (string Options, string Key)[] GetReports() =>
         [.. SettingsPart.DescribeHistory(cluster.State).SelectMany(change => change.Rejections, (_, one) => (one.Options, one.Key))];
+
+    private sealed class Vault(IOptions<OrderLimits> limits) : IAsyncDisposable
+    {
+        public int MaxItems { get; } = limits.Value.MaxItems;
+
+        public ValueTask DisposeAsync() => default;
+    }
 }

@@ -95,7 +95,8 @@ public sealed class SettingsHistoryTests
         foreach (var letter in "äöü")
             for (var key = 1; key < 8; key++) Set($"K{key}", new(letter, 16_380));
         for (var report = 0; report < 10; report++)
-            Apply(new SettingsCommand.Reject([.. state.History.Select(change => change.Number)], new(Pad(report), Pad(0), new('+', 256))));
+            Apply(new SettingsCommand.Reject(
+                [.. state.History.Select(change => change.Number)], new(Pad(report), Pad(0), new('+', 256), Cause: (ulong)report)));
 
         var bytes = new ArrayBufferWriter<byte>();
         SettingsStateMachine.Instance.StateSerializer.Serialize(state, bytes);
@@ -112,7 +113,7 @@ public sealed class SettingsHistoryTests
 
         Reject(revision: 1);
 
-        Assert.Equal("1", AcceptedSettings.SkipRejected(state).Values["Limits:Max"]);
+        Assert.Equal("1", AcceptedSettings.SkipRejected(state, hasOptions: _ => true).Values["Limits:Max"]);
     }
 
     [Fact]
@@ -153,11 +154,12 @@ public sealed class SettingsHistoryTests
 
         state = SettingsStateMachine.Instance.ApplyRestore(state, isClone: true, default);
 
-        Assert.Empty(AcceptedSettings.SkipRejected(state).Values);
+        Assert.Empty(AcceptedSettings.SkipRejected(state, hasOptions: _ => true).Values);
     }
 
     private void Reject(long? revision = null) =>
-        Apply(new SettingsCommand.Reject([revision ?? state.Revision], new("web", "Limits", "Limits:Max")));
+        Apply(new SettingsCommand.Reject(
+            [revision ?? state.Revision], new("web", "Limits", state.History[^1].Replaced[0].Key, Cause: 0)));
 
     private void Set(string key, string value) => Apply(new SettingsChange().Set(key, value).Command);
 

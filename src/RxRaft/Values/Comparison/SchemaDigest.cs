@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using System.Collections.Generic;
 using System.Linq;
+using System.Reflection;
+using System.Text.Json.Serialization;
 
 namespace RxRaft;
 
@@ -40,7 +42,8 @@ internal static class SchemaDigest
         type.IsArray ? [type.GetElementType()!]
         : ValueShape.IsLibraryType(type) ? type.GenericTypeArguments
         : DataMember.FindAll(type).Select(member => member.Field.FieldType).Concat(GetTypeArguments(type))
-            .Concat(DeclaredPart.FindDerivedTypes(type, type.Assembly));
+            .Concat(DeclaredPart.FindDerivedTypes(type, type.Assembly))
+            .Concat(type.GetCustomAttributes<JsonDerivedTypeAttribute>().Select(listed => listed.DerivedType));     // also generic ones
 
     /// <summary>Those of the base types include the items of a collection from which the type is derived.</summary>
     private static Type[] GetTypeArguments(Type? type) =>

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Linq;
+using System.Text.Json.Serialization;
 using Google.Protobuf;
 using static RxRaft.ReplayVerdict;
 using static RxRaft.Tests.DocumentedChanges;
@@ -41,6 +42,9 @@ public sealed class ReplayVerdictTests
         AssertCompared(new Total(95), same: new Noted(95), other: new Noted(95, "default"));
 
     [Fact]
+    public void Types_of_a_state_include_its_generic_cases() => Assert.Contains(typeof(Noted), SchemaDigest.FindTypes(typeof(Outcome)));
+
+    [Fact]
     public void Order_of_a_hash_collection_is_no_difference()
     {
         var names = Enumerable.Range(0, 20_000).Select(number => $"name {number}").ToImmutableHashSet();
@@ -79,6 +83,11 @@ public sealed class ReplayVerdictTests
 
     private static ReplayVerdict Compare<TOld, T>(Constant<TOld> old, Constant<T> current) =>
         current.Copy().CompareReplay(Seq1((PartDigest)old.Copy().ComputeReplayDigest()));
+
+    [JsonDerivedType(typeof(Done<Noted>), "done")]
+    private abstract record Outcome;
+
+    private sealed record Done<T>(T Value) : Outcome;
 
     private sealed record Constant<T>(T InitialState, ISerializer<T> StateSerializer) : IStateMachine<T, int, int>
     {
