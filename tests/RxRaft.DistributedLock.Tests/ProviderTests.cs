@@ -179,6 +179,19 @@ public sealed class ProviderTests
     }
 
     [Fact]
+    public void Handle_that_is_referenced_keeps_its_lock_through_a_garbage_collection()
+    {
+        using var group = new SimulatedLocks();
+        var handle = group.Await(group.AddProcess().Locks.CreateLock("a").AcquireAsync().AsTask());
+
+        GC.Collect();
+        GC.WaitForPendingFinalizers();
+        group.RunFor(2 * Expiry);
+
+        Assert.False(handle.HandleLostToken.IsCancellationRequested);
+    }
+
+    [Fact]
     public void Every_text_is_the_name_of_a_lock_of_its_own()
     {
         using var group = new SimulatedLocks();

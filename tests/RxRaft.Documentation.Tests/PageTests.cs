@@ -86,6 +86,21 @@ public sealed class PageTests
         select $"{page.Path}: {cell}");
 
     [Fact]
+    public void Every_test_in_the_list_of_safeguards_is_in_its_linked_file()
+    {
+        var page  = Manual.Single(page => page.Path == "src/docs/internals/safeguards.md");
+        var links = Regex.Matches(page.Text, @"\[`(\w+)`\]\(([^)]+\.cs)\)");
+
+        Assert.NotEmpty(links);
+        AssertNone(
+            from link in links
+            let name = link.Groups[1].Value
+            let path = page.Resolve(link.Groups[2].Value)
+            where !Page.ExampleFiles.Any(file => file.Path == path && file.Text.Contains($" {name}(", StringComparison.Ordinal))
+            select $"{path}: {name}");
+    }
+
+    [Fact]
     public void No_page_has_the_markers_of_a_merge_conflict() =>
         AssertNone(Page.All.Where(page => Regex.IsMatch(page.Text, "^(<{7}|>{7}) ", RegexOptions.Multiline)).Select(page => page.Path));
 

@@ -170,6 +170,63 @@ public sealed class DisasterRecoveryTests
     }
 
     [Fact]
+    public async Task Node_that_was_restored_by_mistake_is_replaced_like_a_lost_disk()
+    {
+        using var hosts = await StartWithRestoredFirstNode();
+        hosts.Stop(1);
+        hosts.Wipe(1);
+        await hosts.Start(1);
+
+        await hosts.GetService<RaftOperations>(2).RemoveMemberAsync(new(1));
+        await hosts.GetService<RaftOperations>(2).AddMemberAsync(new(1), hosts.GetService<TcpTransport>(2).PeerAddresses[new(1)]);
+
+        Assert.Equal(Array("a", "after the backup"), await hosts.ReadEverywhere());
+    }
+
+    [Fact]
+    public async Task Restored_node_serves_when_the_established_nodes_that_rejected_it_are_emptied()
+    {
+        using var hosts = await StartWithRestoredFirstNode();
+
+        hosts.Stop(2, 3);
+        hosts.Wipe(2);
+        hosts.Wipe(3);
+        await hosts.Start(2, 3);
+
+        Assert.Equal("a", Assert.Single(await hosts.ReadEverywhere()));
+    }
+
+    [Fact]
+    public async Task Backup_of_a_stopped_survivor_is_restored_instead_of_a_recovery()
+    {
+        using var hosts = await StartWithOneWrite();
+        hosts.Stop(1, 2, 3);
+        var backup = await hosts.Save(DataDirectory.CreateBackup(hosts.GetPath(1)));
+        for (var id = 1; id <= 3; id++) hosts.Wipe(id);
+
+        await DataDirectory.RestoreAsync(backup, hosts.GetPath(1), new(1), new() { SkipsProbe = true });
+        await hosts.Start(1, 2, 3);
+
+        Assert.Equal("a", Assert.Single(await hosts.ReadEverywhere()));
+    }
+
+    [Fact]
+    public async Task Directory_that_was_moved_while_its_node_was_stopped_is_no_old_copy()
+    {
+        using var hosts = await StartWithOneWrite();
+        hosts.Stop(3);
+        var copy = Directory.CreateDirectory(hosts.GetPath("copy")).FullName;
+        foreach (var file in Directory.GetFiles(hosts.GetPath(3))) File.Copy(file, Path.Combine(copy, Path.GetFileName(file)));
+        hosts.Wipe(3);
+        Directory.Move(copy, hosts.GetPath(3));     // the files are new, as on another disk
+
+        await hosts.Start(3);
+        hosts.Stop(1);
+
+        Assert.Equal("a", Assert.Single(await hosts.ReadEverywhere()));
+    }
+
+    [Fact]
     public async Task Node_does_not_start_again_on_a_directory_that_peers_proved_old()
     {
         using var hosts = await StartWithOneWrite();
@@ -187,6 +244,20 @@ public sealed class DisasterRecoveryTests
         hosts.Stop(3);
 
         Assert.Contains("is an old copy", (await Assert.ThrowsAsync<StorageUnusableException>(() => hosts.Start(3))).Message);
+    }
+
+    /// <summary>S2 and S3 are the established cluster, and have rejected S1.</summary>
+    private static async Task<DurableHosts> StartWithRestoredFirstNode()
+    {
+        var hosts = await StartWithOneWrite();
+        var backup = await hosts.Save(await hosts[1].CreateBackupAsync(Cluster));
+        hosts.Stop(1);
+        hosts.Wipe(1);
+        await hosts[2].ProposeAsync("after the backup");
+        await DataDirectory.RestoreAsync(backup, hosts.GetPath(1), new(1), new() { SkipsProbe = true });
+        await hosts.Start(1);
+        await hosts.WaitFor(2, state => state.HasAlarm(AlarmKind.IdentityRejected));
+        return hosts;
     }
 
     private static async Task<DurableHosts> StartWithOneWrite()

@@ -41,6 +41,15 @@ public sealed class StartChecksTests
         Assert.StartsWith(message, refusal.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Host_starts_if_each_of_its_outboxes_has_a_handler()
+    {
+        await using var hosts = TestHosts.Create(1, (builder, section) => builder.Services.AddRaft(section, new TwoOutboxes(hasAudit: true))
+            .AddOutbox<string, Sender>(post => post.Mails, key => key).AddOutbox<string, Sender>(post => post.Audit!, key => key));
+
+        Assert.Null(await Xunit.Record.ExceptionAsync(() => hosts.First.StartAsync()));
+    }
+
     [Theory]
     [InlineData("Production", "Raft: DataDirectory is missing")]
     [InlineData("Development", "has started")]

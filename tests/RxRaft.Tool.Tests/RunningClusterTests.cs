@@ -52,6 +52,10 @@ public sealed class RunningClusterTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Healthy_cluster_may_roll_out_also_with_more_nodes() =>
+        (await replicas.RunAt(1, "can-roll-out", "--nodes", "1,2,3,4,5")).Succeeds("The nodes may restart");
+
+    [Fact]
     public async Task Status_and_dashboard_show_the_clients_of_the_other_members_once()
     {
         foreach (var id in new ulong[] { 2, 3 }) Serve(new Flags(), id);
@@ -218,6 +222,42 @@ public sealed class RunningClusterTests : IAsyncLifetime
 
         await replicas.SetFlag(1, "b");
         Assert.Equal(["a", "b"], await replicas.GetFlags(2));
+    }
+
+    [Fact]
+    [Trait(Category.Name, Category.Slow)]
+    public async Task Survivor_that_has_moved_is_recovered_with_its_new_address_in_all_Peers()
+    {
+        var address = replicas.GetRaftAddress(5);
+        await replicas.Stop(3);
+        await replicas.Start(3, $"Listen={address}", $"Peers:3={address}");
+        await replicas.SetFlag(3, "a");
+        await replicas.Wipe(1, 2);
+        await replicas.Stop(3);
+
+        (await ToolRun.Run("recover", "--data", replicas.GetPath(3), "--lost", "1,2")).Succeeds();
+        await replicas.Start(3, $"Listen={address}", $"Peers:3={address}");
+        await replicas.Start(1, $"Peers:3={address}");
+
+        Assert.Equal(["a"], await replicas.GetFlags(1));
+    }
+
+    [Fact]
+    [Trait(Category.Name, Category.Slow)]
+    public async Task Two_survivors_of_five_are_recovered_from_the_better_directory()
+    {
+        await using var five = new Replicas { Ids = [1, 2, 3, 4, 5] };
+        await five.StartAll();
+        await five.Stop(1);
+        await five.SetFlag(2, "a");
+        await five.Wipe(3, 4, 5);
+        await five.Stop(2);
+
+        (await ToolRun.Run("recover", "--data", five.GetPath(1), "--data", five.GetPath(2), "--lost", "3,4,5")).Succeeds("S2 is now");
+        await five.Wipe(1);
+        await five.StartAll();
+
+        Assert.Equal(["a"], await five.GetFlags(1));
     }
 
     [Fact]

@@ -4,6 +4,8 @@
   href: network.md
 - name: Storage format
   href: formats.md
+- name: Safeguards
+  href: safeguards.md
 - name: Verification
   href: verification.md
 - name: Benchmarks

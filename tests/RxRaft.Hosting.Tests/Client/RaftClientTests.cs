@@ -283,6 +283,17 @@ public sealed class RaftClientTests
     }
 
     [Fact]
+    public void Idle_client_keeps_its_connections()
+    {
+        var (cluster, changes) = (new VirtualServingCluster(3), 0);
+        var client = cluster.Connect(options => options with { OnConnectionChanged = _ => changes++ });
+        cluster.Run(client.ProposeAsync(new Put("x", "1")));
+        cluster.Run(TimeSpan.FromMinutes(2));
+
+        Assert.Equal(3, changes);
+    }
+
+    [Fact]
     public async Task Stream_does_not_continue_in_a_cluster_that_has_lost_its_first_commands()
     {
         await using var cluster = new ServingCluster(1).StartAll();

@@ -146,6 +146,17 @@ public sealed class OutboxTests
     }
 
     [Fact]
+    public void Handler_that_returns_just_before_its_timeout_is_called_once()
+    {
+        using var post = new OutboxCluster(delivery => delivery.Sleep(2.9), limits: new() { HandlerTimeout = TimeSpan.FromSeconds(3) });
+
+        post.Add("slow").Run(10);
+
+        Assert.Equal(["slow"], post.Texts);
+        Assert.Empty(post.Waiting);
+    }
+
+    [Fact]
     public void Return_after_the_timeout_is_a_failure()
     {
         using var post = new OutboxCluster(
@@ -313,6 +324,30 @@ public sealed class OutboxTests
 
         static RaftNode<Outbox<string>, PostCommand, int> GetNode(DurableHosts hosts, int id) =>
             hosts.GetService<RaftNode<Outbox<string>, PostCommand, int>>(id);
+    }
+
+    [Fact]
+    public async Task Restore_under_the_same_name_does_not_pause_the_outbox()
+    {
+        var (sent, isReceiverUp) = (new TaskCompletionSource<string>(), false);
+        using var hosts = new DurableHosts("shop")
+        {
+            AddNode = (services, section) => services
+                .AddScoped(_ => new TestHandler((item, _, _) =>
+                    isReceiverUp ? Task.FromResult(sent.TrySetResult(item.Value)) : throw new IOException()))
+                .AddRaft(section, new PostStateMachine()).AddOutbox<string, TestHandler>(outbox => outbox, done => new(Remove: done)),
+        };
+        await hosts.Start(1, 2, 3);
+        await hosts.GetService<RaftNode<Outbox<string>, PostCommand, int>>(1).ProposeAsync(new(["a"]));
+        var backup = await hosts.Save(await hosts.GetService<RaftOperations>(1).CreateBackupAsync());
+        hosts.Stop(1, 2, 3);
+        for (var id = 1; id <= 3; id++) hosts.Wipe(id);
+        isReceiverUp = true;
+
+        await DataDirectory.RestoreAsync(backup, hosts.GetPath(1), new(1), new() { Cluster = new("shop") });
+        await hosts.Start(1, 2, 3);
+
+        Assert.Equal("a", await sent.Task.WaitAsync(TestHosts.MaxWait));
     }
 
     private static Task FailIfBad(Delivery delivery) =>

@@ -28,6 +28,17 @@ public sealed class SettingsRuleTests
     }
 
     [Theory]
+    [InlineData("Rafting:Price")]
+    [InlineData("Shop:Kestrel")]
+    [InlineData("Logging:LogLevel:Shop")]
+    public void Key_that_only_resembles_a_reserved_one_is_accepted(string key)
+    {
+        var (state, _) = new SettingsStateMachine().Apply(SettingsState.Empty, new SettingsChange().Set(key, "Debug").Command, default);
+
+        Assert.Equal([key], state.Values.Keys);
+    }
+
+    [Theory]
     [InlineData(257, 1, "use at most 256")]
     [InlineData(256, 16_385, "use at most 16384")]
     public void Key_or_value_above_its_limit_is_refused(int keyLength, int valueLength, string remedy)

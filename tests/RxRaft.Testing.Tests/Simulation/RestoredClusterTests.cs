@@ -104,6 +104,38 @@ public sealed class RestoredClusterTests : IDisposable
     }
 
     [Fact]
+    public void Node_that_was_started_once_with_only_itself_in_its_peers_keeps_serving()
+    {
+        Restore(nodes: 3, S1);
+        cluster.SetListedMembers(S1, ClusterConfiguration.Of(1));
+        cluster.Restart(S1);
+        cluster.RunFor(Long);
+        cluster.Crash(S1);
+
+        cluster.SetListedMembers(S1, ClusterConfiguration.Of(1, 2, 3));
+        cluster.Restart(S1);
+        cluster.RunFor(Long);
+
+        AssertServes(S1);
+    }
+
+    [Fact]
+    public void Operator_adds_a_node_with_Join_while_the_service_waits()
+    {
+        Restore(nodes: 3, S1);
+        cluster.WipeStorage(S2);        // it then starts without a list of members
+        cluster.Restart(S1);
+        cluster.Restart(S2);
+        cluster.RunFor(Long);
+        AssertWaits(S1, "start S2 S3");
+
+        Assert.IsType<RequestOutcome.Done>(cluster.Await(cluster[S1].Operators.TryAddMember(S2)));
+        cluster.RunFor(Long);
+
+        AssertServes(S2);
+    }
+
+    [Fact]
     public void Nodes_that_join_later_raise_no_alarm()
     {
         Restore(nodes: 3, S1);

@@ -130,6 +130,13 @@ public sealed class ThreadShortageTests
     }
 
     [Theory]
+    [InlineData(128, 24, false)]
+    [InlineData(127, 24, true)]
+    [InlineData(128, 23, true)]
+    public void Subscriber_is_refused_only_below_the_reserve(int descriptors, int threads, bool isRefused) =>
+        Assert.Equal(isRefused, new Headroom(descriptors, threads).FindShortage(Headroom.AfterSubscriber) is not null);
+
+    [Theory]
     [InlineData("0::/pod/service", "pod", "50", 10)]
     [InlineData("8:pids:/container", "pids", "50", 10)]
     [InlineData("0::/", "", "max", 70)]

@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using System.IO;
 using System.Linq;
 using System.Threading.Tasks;
 
@@ -69,6 +70,25 @@ public sealed class CoveredDamageTests
 
         Assert.EndsWith("so nothing is lost", report.Warnings[^1]);
         OldCluster.AssertIsNewCluster(files.SimulateCrash(() => false), old.WithSnapshot(old.Snapshot, old.Snapshot.LastIncluded));
+    }
+
+    [Theory]
+    [InlineData(8)]
+    [InlineData(900)]
+    public async Task Killed_recovery_leaves_a_directory_that_gives_a_backup_with_all_entries(int commandBytes)
+    {
+        var (files, crashes) = (OldCluster.Create(commandBytes: commandBytes), new List<SimulatedFileSystem>());
+        files.FlipBit(FirstSegment, FindFrame(files, entry: 3) + 40);
+        files.BeforeChange = _ => crashes.Add(files.SimulateKill());
+
+        await QuorumRecovery.RecoverAsync(files, [], new() { Lost = [2, 3] }, default);
+
+        Assert.NotEmpty(crashes);
+        foreach (var crashed in crashes)
+        {
+            using var file = new MemoryStream(await StoppedStorage.CreateBackup(crashed).ToBytes());
+            Assert.InRange(BackupFile.Read(file, "backup", _ => { }).Log.LastIndex.Value, 12UL, 13UL);      // 13 begins the new cluster
+        }
     }
 
     [Fact]

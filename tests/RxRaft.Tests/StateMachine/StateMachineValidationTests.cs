@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 
 namespace RxRaft.Tests;
@@ -27,6 +28,14 @@ public sealed class StateMachineValidationTests
     [Fact]
     public void Node_does_not_start_if_the_initial_state_varies() =>
         Assert.Matches("InitialState has a different state.Item2 each time", GetRefusal<(int, Guid), int>(() => (0, Guid.NewGuid())));
+
+    [Fact]
+    public void Node_starts_if_each_initial_state_is_a_new_object_with_the_same_content()
+    {
+        var program = new DelegateStateMachine<ImmutableList<int>, int>(() => [1, 2], (state, _) => state);
+
+        Assert.Equal([1, 2], new RestartableNode().Start(program).ReadStale().State);
+    }
 
     [Fact]
     public void Node_does_not_start_if_a_type_of_command_is_not_listed() => Assert.Contains(

@@ -50,6 +50,16 @@ public sealed class UpgradeDryRunsTests : IDisposable
         Assert.Equal("UpgradeState of the part 'notes' to level 2 has not returned for 60 s", (string)Assert.Single(results).Problem);
     }
 
+    [Fact]
+    public void Dry_run_that_takes_almost_a_minute_passes()
+    {
+        Enqueue(1);
+
+        CompleteAfter(seconds: 59);
+
+        Assert.True(Assert.Single(results).Problem.IsNone);
+    }
+
     private void Enqueue(ulong index, bool skipsPause = false) => dryRuns.Enqueue(new(index), [new("notes", 2, () => false)], skipsPause);
 
     private void Advance(int seconds) => clock.AdvanceBy(seconds * TimeSpan.TicksPerSecond);

@@ -70,6 +70,17 @@ public class DiskSpaceTests
     }
 
     [Fact]
+    public void Restart_with_a_smaller_reserve_ends_a_shortage()
+    {
+        Assert.Equal(DiskSpace.Low, LeaveFree(7_000));
+        storage.Engine.Dispose();
+
+        using var restarted = new StorageEngineDriver(files, TemporaryDirectory.SmallSegments with { ReservedBytes = 1_000 }).Engine;
+
+        Assert.Equal(DiskSpace.Sufficient, restarted.SpaceMonitor.Reports.Value);
+    }
+
+    [Fact]
     public void Steady_writes_report_low_space_within_one_segment_of_the_reserve_without_a_poll()
     {
         var index = 0UL;

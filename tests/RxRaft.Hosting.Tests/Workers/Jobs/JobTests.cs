@@ -286,6 +286,21 @@ public sealed class JobTests : IDisposable
     }
 
     [Fact]
+    public void Late_occurrence_runs_just_before_its_starting_deadline()
+    {
+        configure = job => job.StartingDeadline = TimeSpan.FromHours(3) + TimeSpan.FromMinutes(1);
+        AddReplicas("a");
+        Cluster.Stop(clients["a"]);
+        fleet.Advance(1);
+        Skip(hours: 6, seconds: 5);
+
+        AddReplicas("b");
+        fleet.Advance(15);
+
+        Assert.Equal("1 completed", History);
+    }
+
+    [Fact]
     public void First_run_of_a_new_job_survives_an_outage()
     {
         foreach (var node in Cluster.Nodes) Cluster.Crash(node);

@@ -104,6 +104,17 @@ public sealed class FileSharingTests
     }
 
     [Fact]
+    public void File_that_another_program_holds_does_not_count_as_deleted()
+    {
+        using var engine = new StorageEngineDriver(files).Engine;
+        files.Sharing.Hold(StorageFileNames.Identity, FileShare.None);
+
+        engine.PollDiskSpace();
+
+        Assert.Equal(DiskSpace.Sufficient, engine.SpaceMonitor.Reports.Value);      // would throw the failure
+    }
+
+    [Fact]
     public void Reader_of_a_real_snapshot_file_does_not_fail_the_storage()
     {
         using var directory = new TemporaryDirectory();
