@@ -126,10 +126,13 @@ internal static class QuorumRecovery
             writer.Add(change, snapshotFile, startsSegment: contents.Damage is not null);
             if (contents.Damage is null) return;
 
-            // The last one first: a start ignores all segments before a missing one.
+            // The last one first: a start ignores all segments before a missing one. A power failure must keep that order.
             writer.Sync();
-            foreach (var segment in writer.TakeObsoleteSegments().Rev()) files.Delete(StorageFileNames.ForSegment(segment));
-            files.SyncDirectory();
+            foreach (var segment in writer.TakeObsoleteSegments().Rev())
+            {
+                files.Delete(StorageFileNames.ForSegment(segment));
+                files.SyncDirectory();
+            }
         });
     }
 

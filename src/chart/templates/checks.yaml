@@ -21,7 +21,7 @@
 {{- if and $generation .Values.restore.file (not $restoreJob) (le (int .Values.generation) $generation) }}
 {{- fail (printf "A restore needs a new directory: set generation to %d in your values" (add1 $generation)) }}
 {{- end }}
-{{- if and (not .Values.restore.file) (lt (int .Values.generation) $generation) }}
+{{- if and $restoreJob (not .Values.restore.file) (ne (int .Values.generation) $generation) }}
 {{- fail (printf "The data is that of generation %d: set that in your values" $generation) }}
 {{- end }}
 {{- if and $restoreJob (not .Values.restore.file) }}

@@ -75,11 +75,12 @@ public sealed class CoveredDamageTests
     [Theory]
     [InlineData(8)]
     [InlineData(900)]
-    public async Task Killed_recovery_leaves_a_directory_that_gives_a_backup_with_all_entries(int commandBytes)
+    public async Task Interrupted_recovery_leaves_a_directory_that_gives_a_backup_with_all_entries(int commandBytes)
     {
         var (files, crashes) = (OldCluster.Create(commandBytes: commandBytes), new List<SimulatedFileSystem>());
         files.FlipBit(FirstSegment, FindFrame(files, entry: 3) + 40);
-        files.BeforeChange = _ => crashes.Add(files.SimulateKill());
+        var random = new Random(1);
+        files.BeforeChange = _ => crashes.AddRange(OldCluster.Crash(files, random));
 
         await QuorumRecovery.RecoverAsync(files, [], new() { Lost = [2, 3] }, default);
 

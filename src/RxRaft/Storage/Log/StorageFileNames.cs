@@ -29,7 +29,9 @@ internal static class StorageFileNames
         && (finalName == Identity || ParseSegmentNumber(finalName).IsSome || ParseSnapshotNumber(finalName).IsSome);
 
     /// <summary>Returns whether a directory with this name in it still counts as empty.</summary>
-    public static bool IsIgnored(string name) => name is Lock or "lost+found" or ".DS_Store";
+    /// <remarks>File systems and storage servers put the others at the root of a new volume.</remarks>
+    public static bool IsIgnored(string name) =>
+        name is Lock or "lost+found" or ".DS_Store" or ".snapshot" or ".zfs" or "System Volume Information" or "$RECYCLE.BIN";
 
     /// <summary>Returns whether a file is a segment, a snapshot or unfinished.</summary>
     public static bool IsData(string name) => ParseSegmentNumber(name).IsSome || ParseSnapshotNumber(name).IsSome || IsUnfinished(name);
