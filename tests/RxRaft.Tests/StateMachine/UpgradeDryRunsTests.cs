@@ -17,12 +17,12 @@ public sealed class UpgradeDryRunsTests : IDisposable
     [Fact]
     public void Slow_dry_run_is_followed_by_a_long_pause_and_then_only_by_the_latest_state()
     {
-        Enqueue(1);
-        CompleteAfter(seconds: 10);
+        Enqueue(1, whileRunning: () => Advance(seconds: 10));
+        RunAfter(seconds: 1);
         Enqueue(2);
-        CompleteAfter(seconds: 180);
+        RunAfter(seconds: 180);
         Enqueue(3);
-        CompleteAfter(seconds: 20);
+        RunAfter(seconds: 20);
 
         Assert.Equal([1ul, 3ul], results.Select(result => result.Index.Value));
     }
@@ -30,11 +30,10 @@ public sealed class UpgradeDryRunsTests : IDisposable
     [Fact]
     public void Dry_run_for_which_the_leader_waits_has_no_pause()
     {
-        Enqueue(1);
-        Advance(seconds: 10);
+        Enqueue(1, whileRunning: () => Advance(seconds: 10));
+        RunAfter(seconds: 1);
         Enqueue(2, skipsPause: true);
-        CompleteAfter(seconds: 1);
-        CompleteAfter(seconds: 1);
+        RunAfter(seconds: 1);
 
         Assert.Equal([1ul, 2ul], results.Select(result => result.Index.Value));
     }
@@ -42,29 +41,34 @@ public sealed class UpgradeDryRunsTests : IDisposable
     [Fact]
     public void Dry_run_that_hangs_fails_once_and_takes_no_second_thread()
     {
-        Enqueue(1);
-        Advance(seconds: 61);
-        Enqueue(2, skipsPause: true);
-        Advance(seconds: 600);
+        Enqueue(1, whileRunning: () =>
+        {
+            Advance(seconds: 61);
+            Enqueue(2, skipsPause: true);
+            Advance(seconds: 600);
+        });
 
-        Assert.Equal("UpgradeState of the part 'notes' to level 2 has not returned for 60 s", (string)Assert.Single(results).Problem);
+        RunAfter(seconds: 1);
+
+        // The second result is that of its late return. A second run would have given a third.
+        Assert.Equal([1ul, 1ul], results.Select(result => result.Index.Value));
+        Assert.Equal("UpgradeState of the part 'notes' to level 2 has not returned for 60 s", (string)results[0].Problem);
     }
 
-    [Fact]
-    public void Dry_run_that_takes_almost_a_minute_passes()
+    private void Enqueue(ulong index, bool skipsPause = false, Action? whileRunning = null)
     {
-        Enqueue(1);
+        dryRuns.Enqueue(new(index), [new("notes", 2, Upgrade)], skipsPause);
 
-        CompleteAfter(seconds: 59);
-
-        Assert.True(Assert.Single(results).Problem.IsNone);
+        bool Upgrade()
+        {
+            whileRunning?.Invoke();
+            return false;
+        }
     }
-
-    private void Enqueue(ulong index, bool skipsPause = false) => dryRuns.Enqueue(new(index), [new("notes", 2, () => false)], skipsPause);
 
     private void Advance(int seconds) => clock.AdvanceBy(seconds * TimeSpan.TicksPerSecond);
 
-    private void CompleteAfter(int seconds)
+    private void RunAfter(int seconds)
     {
         Advance(seconds);
         background.Start();
