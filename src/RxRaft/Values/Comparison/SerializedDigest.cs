@@ -20,22 +20,25 @@ internal sealed class SerializedDigest : IBufferWriter<byte>
     private byte[] buffer = new byte[32 << 10];
     private int unreadCount;
     private JsonReaderState readerState = new(new() { MaxDepth = int.MaxValue });
-    private bool isJson = true;
     private ulong sum;
+
+    /// <summary>Null until the first byte shows that. So other formats cause no exception, which would stop a debugger each time.</summary>
+    private bool? isJson;
 
     /// <summary>The digest of the name of the member that is being read; null in an array.</summary>
     private ulong? name;
 
     public static ulong Compute<T>(ISerializer<T> serializer, T value)
     {
-        var digest = new SerializedDigest();
+        var digest = new SerializedDigest { isJson = serializer is SystemTextJsonSerializer<T> ? true : null };
         serializer.Serialize(value, digest);
         digest.Read(isLast: true);
-        return digest.isJson ? digest.sum : StableHash.Compute(MemoryMarshal.AsBytes(digest.frequencies.AsSpan()));
+        return digest.isJson == true ? digest.sum : StableHash.Compute(MemoryMarshal.AsBytes(digest.frequencies.AsSpan()));
     }
 
     public void Advance(int count)
     {
+        if (count > 0) isJson ??= buffer[0] is (byte)'{' or (byte)'[';
         foreach (var value in buffer.AsSpan(unreadCount, count)) frequencies[value]++;
         unreadCount += count;
     }
@@ -59,14 +62,14 @@ internal sealed class SerializedDigest : IBufferWriter<byte>
         var reader = new Utf8JsonReader(buffer.AsSpan(0, unreadCount), isLast, readerState);
         try
         {
-            while (isJson && reader.Read()) Add(reader.TokenType, reader.ValueSpan);
+            while (isJson == true && reader.Read()) Add(reader.TokenType, reader.ValueSpan);
         }
         catch (JsonException)
         {
             isJson = false;
         }
 
-        var rest = isJson ? buffer.AsSpan((int)reader.BytesConsumed..unreadCount) : [];
+        var rest = isJson == true ? buffer.AsSpan((int)reader.BytesConsumed..unreadCount) : [];
         rest.CopyTo(buffer);
         (readerState, unreadCount) = (reader.CurrentState, rest.Length);
     }
