@@ -170,9 +170,13 @@ internal sealed record WorkloadSwarm<TState, TCommand, TResult>(WorkloadDefiniti
             faultInjector.Inject(plan.FaultCount);
             faultInjector.StopFaults();
             faultInjector.RecoverLostStorage(plan.RecoveryTimeout);
-            faultInjector.Upgrade.IfSome(upgrade => cluster.ExpectWithin(upgrade.IsComplete, plan.RecoveryTimeout, "new feature level"));
-            if (plan.SerializerLossProbability == 0)        // otherwise any number of snapshots may fail in a row
+            if (plan.SerializerLossProbability == 0)        // otherwise any number of dry runs and snapshots may fail in a row
+            {
+                faultInjector.Upgrade.IfSome(upgrade =>
+                    cluster.ExpectWithin(upgrade.IsComplete, plan.RecoveryTimeout, "new feature level"));
                 cluster.ExpectWithin(_ => !faultInjector.HasDamagedSnapshot, plan.RecoveryTimeout, "repair of the damaged snapshot");
+            }
+
             FinalChecks.RequireRecovery(plan.RecoveryTimeout, cluster, workload);
             feedCheck.RequireCatchUp(plan.RecoveryTimeout);
             if (plan.PreferredLeaderDelay is { } delay) preferenceCheck.RequireStableLeader(delay, plan.RecoveryTimeout);
