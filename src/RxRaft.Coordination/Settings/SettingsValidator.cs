@@ -89,7 +89,7 @@ internal sealed class SettingsValidator(IServiceProvider services, IServiceColle
     /// <returns>Null if the services of the setup cannot be created. No setting has caused that.</returns>
     [UnconditionalSuppressMessage("Trimming", "IL2071", Justification = "AddOptions keeps the constructor of each type of options")]
     [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Options are classes, which share their native code")]
-    private static IOptionsCreator? FindCreator(IServiceScope scope, Type options)
+    private static IOptionsCreator? FindCreator(AsyncServiceScope scope, Type options)
     {
         try
         {
