@@ -124,6 +124,7 @@ internal sealed class NativeDrill(DrillSite site, string program)
         await StopAsync(to);
         EmptyDirectory(to);
         Start(to);
+        await WaitForStatusAsync(NeedsAttention, $"{to}: [^\n]*rxraft replace", [from]);
         await RunToolAsync($"replace {to.Id}", Done, "is a voter again", [from]);
         await ExpectLogAsync($"Snapshot from {from} .* installed", to);
         await WaitUntilHealthyAsync(Nodes);
