@@ -55,6 +55,17 @@ public sealed class UpgradeDryRunsTests : IDisposable
         Assert.Equal("UpgradeState of the part 'notes' to level 2 has not returned for 60 s", (string)results[0].Problem);
     }
 
+    [Fact]
+    public void Dry_run_that_takes_almost_a_minute_passes()
+    {
+        Enqueue(1, whileRunning: () => Advance(seconds: 59));
+
+        RunAfter(seconds: 1);
+        Advance(seconds: 600);
+
+        Assert.True(Assert.Single(results).Problem.IsNone);
+    }
+
     private void Enqueue(ulong index, bool skipsPause = false, Action? whileRunning = null)
     {
         dryRuns.Enqueue(new(index), [new("notes", 2, Upgrade)], skipsPause);
