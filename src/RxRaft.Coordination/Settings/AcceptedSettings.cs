@@ -65,7 +65,7 @@ internal sealed record AcceptedSettings(long Revision, SettingValues Values, Imm
 
 /// <summary>A rejected change, and the later ones in its top sections.</summary>
 /// <param name="Writes">The latest value of each of their keys.</param>
-/// <remarks>They count as one. Otherwise options could get a mix that nobody has set, such as an old account with a new password.</remarks>
+/// <remarks>They count as one. Otherwise options could get a mix that was never set, such as an old account with a new password.</remarks>
 internal sealed record ChangeGroup(ImmutableList<long> Revisions, ImmutableList<Setting> Writes)
 {
     /// <summary>Why this process rejects them; null if it has not tried them.</summary>

@@ -203,7 +203,7 @@ internal sealed class SettingsLoader(
         }
     }
 
-    /// <returns>Null if the settings are published; otherwise options that reject a change for a cause that nobody has reported.</returns>
+    /// <returns>Null if the settings are published; otherwise options that reject a change for an unreported cause.</returns>
     private InvalidOptions? PublishFirstOrFindProblem(SettingsState state)
     {
         // The first dry run creates the services that the setups need. These may read the configuration, and keep what they find.
