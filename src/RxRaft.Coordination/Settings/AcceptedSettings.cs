@@ -11,14 +11,14 @@ namespace RxRaft.Hosting;
 /// <remarks>Each top section has values that it has once had in the cluster, and moves only to later ones.</remarks>
 internal sealed record AcceptedSettings(long Revision, SettingValues Values, ImmutableList<ChangeGroup> Rejected)
 {
-    public static readonly AcceptedSettings None = new(0, SettingsState.Empty.Values, []);
+    public IReadOnlySet<long> RejectedRevisions => ChangeGroup.GetRevisions(Rejected);
 
     /// <summary>Returns where a starting process begins: before the changes that running processes have reported as rejected.</summary>
     /// <param name="hasOptions">Whether the process has the options that a report names.</param>
     public static AcceptedSettings SkipRejected(SettingsState state, Func<string, bool> hasOptions)
     {
         var groups = state.FindRejectedChanges().FindAll(group => group.Reports.Exists(report => hasOptions(report.Options)));
-        var revisions = groups.SelectMany(group => group.Revisions).ToHashSet();
+        var revisions = ChangeGroup.GetRevisions(groups);
         var skipped = state.History.Reverse().Where(change => revisions.Contains(change.Number));
         return new(state.Revision, Undo(state.Values, skipped), groups);
     }
@@ -53,7 +53,7 @@ internal sealed record AcceptedSettings(long Revision, SettingValues Values, Imm
     /// <summary>Returns the changes that are not taken yet, oldest first. Those that the history lacks count as revision 0.</summary>
     private IEnumerable<(long Revision, List<Setting> Writes)> FindPendingChanges(SettingsState state)
     {
-        var rejected = Rejected.SelectMany(group => group.Revisions).ToHashSet();
+        var rejected = RejectedRevisions;
         var steps = state.WalkBack().Where(step => step.Change.Number > Revision || rejected.Contains(step.Change.Number)).ToList();
         var forgotten = SettingsState.FindChanges(Values, Undo(state.Values, steps.Select(step => step.Change)));
         if (forgotten is not []) yield return (0, forgotten);
@@ -73,6 +73,9 @@ internal sealed record ChangeGroup(ImmutableList<long> Revisions, ImmutableList<
 
     /// <summary>Those in the cluster whose keys are not corrected yet. Empty once this process has tried the changes.</summary>
     public ImmutableList<SettingsRejection> Reports { get; init; } = [];
+
+    public static IReadOnlySet<long> GetRevisions(IEnumerable<ChangeGroup> groups) =>
+        groups.SelectMany(group => group.Revisions).ToHashSet();
 
     /// <summary>Returns the groups that share no top section with a change, and the change joined with all other groups.</summary>
     public static (ImmutableList<ChangeGroup> Others, ChangeGroup Joined) Join(

@@ -292,7 +292,7 @@ internal sealed class SettingsLoader(
                 calls.Report(new SettingsCommand.Reject(group.Revisions, report));
         }
 
-        var taken = before.Rejected.SelectMany(group => group.Revisions).Except(next.Rejected.SelectMany(group => group.Revisions));
+        var taken = before.RejectedRevisions.Except(next.RejectedRevisions);
         if (taken.ToList() is [_, ..] revisions) calls.Report(new SettingsCommand.Withdraw([.. revisions], process.Name));
     }
 

@@ -55,7 +55,7 @@ internal sealed record SettingsState(long Revision, SettingValues Values)
     }
 
     /// <summary>Returns the revisions of <see cref="FindRejectedChanges"/>.</summary>
-    public IReadOnlySet<long> FindRejectedRevisions() => FindRejectedChanges().SelectMany(group => group.Revisions).ToHashSet();
+    public IReadOnlySet<long> FindRejectedRevisions() => ChangeGroup.GetRevisions(FindRejectedChanges());
 }
 
 /// <summary>A change in the history.</summary>

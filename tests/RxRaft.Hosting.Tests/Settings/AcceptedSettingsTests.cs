@@ -16,7 +16,7 @@ public sealed class AcceptedSettingsTests
         foreach (var seed in Enumerable.Range(1, 200))
         {
             var random = new SeededRandom((ulong)seed);
-            var (state, running) = (SettingsState.Empty, AcceptedSettings.None);
+            var (state, running) = (SettingsState.Empty, new AcceptedSettings(0, SettingsState.Empty.Values, []));
             for (var revision = 1; revision <= 60; revision++)
             {
                 var writes = Enumerable.Range(0, 1 + random.NextInt(2))
