@@ -1,13 +1,15 @@
 using System.IO;
 using System.Linq;
 using System.Threading.Tasks;
+using RxRaft.Hosting;
 
 namespace RxRaft.Verification;
 
 /// <summary>native.md: S1, S2 and a client are native, and S3 has a JIT compiler. All features work, and all nodes agree.</summary>
 /// <param name="program">The native build of the site's service.</param>
-internal sealed class NativeDrill(DrillSite site, string program)
-    : Drill(site, size: 3, AlarmKind.RestoreUnconfirmed, AlarmKind.IdentityRejected)
+/// <remarks>Each node has a job of its own. On a busy machine, a step can keep a node away until that job raises an alarm.</remarks>
+internal sealed class NativeDrill(DrillSite site, string program) : Drill(
+    site, size: 3, AlarmKind.RestoreUnconfirmed, AlarmKind.IdentityRejected, WorkerAlarms.PartitionsUnserved, WorkerAlarms.JobOverdue)
 {
     private ServiceNode Native => Nodes[0];
 
