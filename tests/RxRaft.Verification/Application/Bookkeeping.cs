@@ -24,11 +24,13 @@ internal sealed class Bookkeeping(Shop shop)
 
     private readonly List<DateTimeOffset> started = [], completed = [];
     private readonly SortedDictionary<DateTimeOffset, JobRecord> records = [];
+    private readonly System.Collections.Generic.HashSet<JobRecord> checkedRecords = [];
     private readonly List<string> wishes = [];
     private bool mayBePaused;
     private int removals;
     private (JobRun Run, int History)? latest;
     private (int History, DateTimeOffset Start) checkedPeriod;
+    private DateTimeOffset? firstUnchecked;
     private TimeSpan completedAt;
 
     private Store Store => shop.Store;
@@ -111,6 +113,8 @@ internal sealed class Bookkeeping(Shop shop)
         {
             checkedPeriod = (History, WrongClockCount == 0 ? now : DateTimeOffset.MaxValue);
             records.Clear();
+            checkedRecords.Clear();
+            firstUnchecked = null;
         }
 
         var (swarm, isDone) = (shop.Swarm, completed.Contains(record.Occurrence));
@@ -118,21 +122,32 @@ internal sealed class Bookkeeping(Shop shop)
         swarm.Assert("only a failed occurrence is given up", record.Outcome != JobOutcome.GivenUp || record.Error is not null, $"{record}");
         if (record.IsManual) return;
 
+        var hasRun = record is { Outcome: JobOutcome.Skipped, Reason: not JobReason.Operator } && started.Exists(IsCovered);
+        swarm.Assert("a skipped occurrence has not run", !hasRun, $"{record}");
+
+        // Each process reports each record, and after a jump of the clock one record covers the occurrences of days.
+        if (checkedRecords.Add(record)) AddRecord(record);
+
+        bool IsCovered(DateTimeOffset time) => time > checkedPeriod.Start && time >= record.Occurrence && time <= record.LastOccurrence
+            && (time - record.Occurrence).Ticks % Period.Ticks == 0;
+    }
+
+    private void AddRecord(JobRecord record)
+    {
         for (var time = record.Occurrence; time <= record.LastOccurrence; time += Period)
         {
-            if (time <= checkedPeriod.Start) continue;
-
-            var hasRun = started.Contains(time) && record is { Outcome: JobOutcome.Skipped, Reason: not JobReason.Operator };
-            swarm.Assert("a skipped occurrence has not run", !hasRun, $"{record}");
-            records.TryAdd(time, record);
-            swarm.Assert("an occurrence ends once", records[time] == record, $"{record} after {records[time]}");
+            if (time > checkedPeriod.Start && !records.TryAdd(time, record))
+                shop.Swarm.Assert("an occurrence ends once", false, $"{record} after {records[time]}");
         }
 
         // Later occurrences may be skipped while one runs, but none is left behind by a run.
         if (record.Attempts == 0 || records.Count == 0) return;
 
-        for (var time = records.Keys.First(); time < record.Occurrence; time += Period)
-            swarm.Assert("each occurrence ends", records.ContainsKey(time), $"{time:u} has no record before {record}");
+        for (var time = firstUnchecked ?? records.Keys.First(); time < record.Occurrence; time += Period)
+        {
+            if (!records.ContainsKey(time)) shop.Swarm.Assert("each occurrence ends", false, $"{time:u} has no record before {record}");
+            firstUnchecked = time + Period;
+        }
     }
 
     /// <summary>Carries out what the operator wants. Requests may fail, so it compares that with the job.</summary>
