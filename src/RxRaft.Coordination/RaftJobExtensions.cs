@@ -11,25 +11,45 @@ namespace Microsoft.Extensions.DependencyInjection;
 public static class RaftJobExtensions
 {
     /// <summary>Adds a service that runs in one of the live processes that have added it, whether they are nodes or clients.</summary>
-    /// <typeparam name="T">Resolved anew for each run. Registered as scoped unless the application has registered it before.</typeparam>
+    /// <typeparam name="T">
+    /// A <see cref="BackgroundService"/>, any other <see cref="IHostedService"/>, or an <see cref="ISingletonService"/>. Resolved anew for
+    /// each run, in its own scope. Registered as scoped unless the application has registered it before.
+    /// </typeparam>
     /// <param name="builder">From <c>AddRaft</c> or <c>AddRaftClient</c>.</param>
     /// <param name="name">Identifies the service in the cluster. 1 to 64 ASCII letters, digits, dots, hyphens and underscores.</param>
     /// <param name="configure">Sets a progress timeout or a health check. Called at once.</param>
-    /// <exception cref="ArgumentException">An argument is invalid, or the name was already used in this process.</exception>
-    /// <remarks>It calls <c>AddWorkers</c>, which every node needs too.</remarks>
+    /// <exception cref="ArgumentException">The type or an argument is invalid, or the name was already used in this process.</exception>
+    /// <remarks>
+    /// It takes the place of <c>AddHostedService</c>: the host does not start if it also has the type as a hosted service. A hosted service
+    /// is started when this process becomes the owner, and stopped when the ownership ends or <c>ExecuteAsync</c> throws. The token of its
+    /// <c>StopAsync</c> is cancelled after <see cref="HostOptions.ShutdownTimeout"/>. It can inject <see cref="RxRaft.WorkContext"/> for
+    /// its fencing token, and to report progress. This calls <c>AddWorkers</c>, which every node needs too.
+    /// <para>
+    /// Do not pass the service of a scheduler, such as Quartz or Coravel. Its next owner would not know which occurrences have run, and
+    /// repeat or miss some. Use <c>AddJob</c> for each of its jobs.
+    /// </para>
+    /// </remarks>
     public static RaftClusterBuilder AddSingletonService<[DynamicallyAccessedMembers(PublicConstructors)] T>(
         this RaftClusterBuilder builder, string name, Action<WorkOptions>? configure = null)
-        where T : class, ISingletonService
+        where T : class
     {
+        var isHosted = typeof(T).IsAssignableTo(typeof(IHostedService));
+        if (!isHosted && !typeof(T).IsAssignableTo(typeof(ISingletonService)))
+            throw new ArgumentException($"{typeof(T).Name} cannot be a singleton service: derive it from {nameof(BackgroundService)}, or "
+                + $"implement {nameof(IHostedService)} or {nameof(ISingletonService)}. For an {nameof(IScheduledJob)}, call AddJob");
+
         var options = WorkOptions.Create(configure);
-        return AddGroup<T>(
-            builder, SingletonHost.ServicePrefix, name, (services, group) => SingletonHost.ForService<T>(services, group, options));
+        return AddGroup<T>(builder, SingletonHost.ServicePrefix, name, (provider, group) =>
+        {
+            if (isHosted) RequireNewInstances(typeof(T), builder.Services);
+            return SingletonHost.ForService<T>(provider, group, options);
+        });
     }
 
     /// <inheritdoc cref="AddSingletonService{T}(RaftClusterBuilder, string, Action{WorkOptions})"/>
     public static RaftBuilder AddSingletonService<[DynamicallyAccessedMembers(PublicConstructors)] T>(
         this RaftBuilder builder, string name, Action<WorkOptions>? configure = null)
-        where T : class, ISingletonService => (RaftBuilder)AddSingletonService<T>((RaftClusterBuilder)builder, name, configure);
+        where T : class => (RaftBuilder)AddSingletonService<T>((RaftClusterBuilder)builder, name, configure);
 
     /// <summary>Adds a job that runs on a schedule, in one of the live processes that have added it.</summary>
     /// <typeparam name="T">Resolved anew for each attempt. Registered as scoped unless the application has done that before.</typeparam>
@@ -90,6 +110,21 @@ public static class RaftJobExtensions
             return create(provider, prefix + name);
         });
         return builder;
+    }
+
+    /// <summary>It checks before the host starts any service, so the work does not begin in every process.</summary>
+    private static void RequireNewInstances(Type type, IServiceCollection services)
+    {
+        if (services.Any(one => one.ServiceType == typeof(IHostedService) && FindImplementation(one) == type))
+            throw SingletonHost.CreateHostedFailure(type);
+        if (services.LastOrDefault(one => !one.IsKeyedService && one.ServiceType == type) is { Lifetime: ServiceLifetime.Singleton })
+            throw new InvalidOperationException($"{type.Name} is a singleton of the container, but each ownership needs a new instance: "
+                + $"remove AddSingleton<{type.Name}>. If other services use {type.Name}, move what they need into a class of its own");
+
+        // A decorator of hosted services, such as that of Scrutor 7, gives the original registration a key.
+        static Type? FindImplementation(ServiceDescriptor service) => service.IsKeyedService
+            ? service.KeyedImplementationType
+            : service.ImplementationType ?? service.ImplementationFactory?.Method.ReturnType;
     }
 
     /// <summary>A missing service must stop a rollout, and not show only at night. No constructor runs: it might need a database.</summary>

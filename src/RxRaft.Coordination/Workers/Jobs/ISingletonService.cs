@@ -4,6 +4,10 @@ using System.Threading.Tasks;
 namespace RxRaft.Hosting;
 
 /// <summary>A service that runs in one process at a time. Add it with <c>AddSingletonService</c>.</summary>
+/// <remarks>
+/// A hosted service does not need this interface. If it has both, <see cref="ExecuteAsync"/> takes the place of its <c>StartAsync</c>, and
+/// the run lasts until its <c>StopAsync</c>.
+/// </remarks>
 public interface ISingletonService
 {
     /// <summary>Works until it is cancelled. Each run has a new instance in its own scope, and starts on a thread of RxRaft.</summary>

@@ -1,3 +1,4 @@
+using System.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
@@ -16,14 +17,33 @@ internal sealed class SingletonHost(IServiceProvider services, string group, Wor
     /// <inheritdoc cref="WorkerGroup.FinishWork"/>
     private Func<Task> FinishWork { get; init; } = () => Task.CompletedTask;
 
-    public static SingletonHost ForService<T>(IServiceProvider services, string group, WorkOptions options) where T : ISingletonService
+    public static SingletonHost ForService<T>(IServiceProvider services, string group, WorkOptions options) where T : class
     {
         var (scopes, workers) = (services.GetRequiredService<IServiceScopeFactory>(), GetWorkers(services, options));
-        return new(services, group, options, new(RunAsync, OnEnded: _ => { }, ReportsProgress: options.ProgressTimeout is not null));
+        var time = services.GetRequiredService<IProcessEnvironment>().Time;
+        var stopTimeout = GetShutdownTimeout(services);
+        return new(services, group, options, new(RunAsync, OnEnded: _ => { }, ReportsProgress: options.ProgressTimeout is not null))
+        {
+            OnStarted = RequireNotHosted,
+        };
 
         Task RunAsync(OwnedPartition _, Func<bool> isHeld, WorkContext context, CancellationToken stop) => workers.RunAsync(
-            new(group), options, context, () => scopes.RunAsync<T>(service => service.ExecuteAsync(context.FencingToken, stop), context));
+            new(group), options, context, () => scopes.RunAsync<T>(service => ExecuteAsync(service, context.FencingToken, stop), context));
+
+        Task ExecuteAsync(T service, long fencingToken, CancellationToken stop) => service is IHostedService hosted
+            ? new HostedServiceRun(hosted, stopTimeout, time).RunAsync(fencingToken, stop)
+            : ((ISingletonService)service).ExecuteAsync(fencingToken, stop);
+
+        // A factory of hosted services need not declare what it creates, so the registrations do not show all.
+        void RequireNotHosted()
+        {
+            if (services.GetServices<IHostedService>().Any(hosted => hosted.GetType() == typeof(T))) throw CreateHostedFailure(typeof(T));
+        }
     }
+
+    public static InvalidOperationException CreateHostedFailure(Type service) => new(
+        $"{service.Name} is a singleton service and also a hosted service, so it would run in every process: "
+        + $"remove AddHostedService<{service.Name}>, and keep AddSingletonService");
 
     public static SingletonHost ForJob<T>(IServiceProvider services, string group, JobSchedule schedule, JobOptions options)
         where T : IScheduledJob
@@ -51,6 +71,8 @@ internal sealed class SingletonHost(IServiceProvider services, string group, Wor
         var workers = services.GetRequiredService<RaftWorkers>();
         workers.Services.Work.Expect(group);
         OnStarted();
+        if (OpenApiBuild.IsRunning) return Task.CompletedTask;
+
         services.GetRequiredService<IHostApplicationLifetime>().ApplicationStarted.Register(() =>
         {
             var member = workers.Join(group, partitions: 1, configure: own => own.HealthCheck = options.HealthCheck);
@@ -63,10 +85,15 @@ internal sealed class SingletonHost(IServiceProvider services, string group, Wor
     /// <remarks>The workers leave all their groups by themselves.</remarks>
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    private static TimeSpan GetMaxGracePeriod(IServiceProvider services)
+    private static TimeSpan GetShutdownTimeout(IServiceProvider services)
     {
         var host = services.GetRequiredService<IOptions<HostOptions>>().Value;
-        var timeout = services.GetRequiredService<IProcessEnvironment>().ShutdownTimeout ?? host.ShutdownTimeout;
+        return services.GetRequiredService<IProcessEnvironment>().ShutdownTimeout ?? host.ShutdownTimeout;
+    }
+
+    private static TimeSpan GetMaxGracePeriod(IServiceProvider services)
+    {
+        var timeout = GetShutdownTimeout(services);
         return timeout == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : timeout / 3 * 2;
     }
 
