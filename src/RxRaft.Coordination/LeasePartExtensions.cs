@@ -16,7 +16,7 @@ public static class LeasePartExtensions
     /// <param name="builder">From <c>AddRaft</c> or <c>AddRaftClient</c>.</param>
     /// <param name="part">Its state machine must be an <see cref="ILeaseStateMachine{TState, TCommand, TResult}"/>.</param>
     /// <param name="options">For the leases of this process; null for the defaults.</param>
-    /// <param name="configure">Adds outboxes, alarms and a drain. Called at once for a node, and never for a client.</param>
+    /// <param name="configure">Adds outboxes, alarms and a drain. Called at once for a node; for a client, only by its local voter.</param>
     /// <exception cref="ArgumentException">The state machine has no leases, or its number of renewals is out of range.</exception>
     /// <exception cref="InvalidOperationException">The part was already added.</exception>
     public static TBuilder AddLeasePart<TBuilder, TState, TCommand, TResult>(
@@ -36,21 +36,18 @@ public static class LeasePartExtensions
             Admit = (command, client) => machine.IsAllowed(command, client.Owns) ? command : client.RefuseForeignLease(),
         };
         var registration = new Registration<TState, TCommand, TResult>(guarded, machine, options ?? new());
-        if (builder is RaftBuilder node) registration.AddToNode(node, configure ?? (_ => { }));
-        else registration.AddToClient(builder);
+        configure ??= _ => { };
+        if (builder is RaftBuilder node) registration.AddToNode(node, configure);
+        else registration.AddToClient(builder, configure);
         return builder;
     }
 
     private sealed class Registration<TState, TCommand, TResult>(
         RaftPart<TState, TCommand, TResult> part, ILeaseStateMachine<TState, TCommand, TResult> machine, LeaseOptions options)
     {
-        public void AddToClient(RaftClusterBuilder builder) => builder.AddPart(part).Services.AddKeyedSingleton(part.Name, (provider, _) =>
-        {
-            var process = provider.GetRequiredService<RaftProcess>();
-            var client = (RaftClient<TState, TCommand, TResult>)provider.GetRequiredService<IRaftClient<TState, TCommand, TResult>>();
-            var connection = LeaseConnection.ForRemote(client, machine, process.LeaseScheduler);
-            return CreateKeeper(connection, client.Sender.Pool.Ids.Create(), process, options);
-        });
+        public void AddToClient(RaftClusterBuilder builder, Action<RaftPartBuilder<TState, TCommand, TResult>> configure) => builder
+            .AddPart(_ => part, addToLocalVoter: (voter, _) => AddToNode(voter, configure)).Services
+            .AddKeyedSingleton(part.Name, (provider, _) => CreateRemoteKeeper(provider));
 
         public void AddToNode(RaftBuilder builder, Action<RaftPartBuilder<TState, TCommand, TResult>> configure) => builder
             .AddPart(part, configure).Services
@@ -67,6 +64,14 @@ public static class LeasePartExtensions
             var host = provider.GetRequiredService<RaftHost>();
             host.NodeStarted.Subscribe(node => monitor.Start(node.GetPart(part), host.Resources.Peers), onError: _ => { });
             return monitor;
+        }
+
+        private LeaseKeeper CreateRemoteKeeper(IServiceProvider provider)
+        {
+            var process = provider.GetRequiredService<RaftProcess>();
+            var client = (RaftClient<TState, TCommand, TResult>)provider.GetRequiredService<IRaftClient<TState, TCommand, TResult>>();
+            var connection = LeaseConnection.ForRemote(client, machine, process.LeaseScheduler);
+            return CreateKeeper(connection, client.Sender.Pool.Ids.Create(), process, options);
         }
 
         private LeaseKeeper CreateLocalKeeper(IServiceProvider provider)

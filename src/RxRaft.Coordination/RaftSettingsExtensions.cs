@@ -56,7 +56,9 @@ public static class RaftSettingsExtensions
         services.AddSingleton(provider => CreateLoader(provider, configuration, startTimeout));
         services.AddHostedService(provider => provider.GetRequiredService<SettingsLoader>());
         services.AddHealthChecks().AddCheck<SettingsLoader>("raft-settings", HealthStatus.Unhealthy, ["ready"]);
-        return builder.AddPart(provider => SettingsPart.Create((state, call, client) => GetCalls(provider).Answer(state, call, client)));
+        return builder.AddPart(
+            provider => SettingsPart.Create((state, call, client) => GetCalls(provider).Answer(state, call, client)),
+            addToLocalVoter: (voter, _) => voter.AddSettings());
     }
 
     /// <summary>Leaves an implementation that the application has chosen.</summary>

@@ -9,30 +9,25 @@ namespace Microsoft.Extensions.DependencyInjection;
 /// <summary>Prepares a whole application for a test in real time, as with <c>WebApplicationFactory</c>.</summary>
 public static class InMemoryRaftExtensions
 {
-    /// <summary>Makes the node of the application a new cluster of its own, in memory, whatever its configuration says.</summary>
-    /// <param name="services">Services of the application, after <c>AddRaft</c>, as in <c>ConfigureTestServices</c>.</param>
-    /// <exception cref="InvalidOperationException">The services contain no node.</exception>
+    /// <summary>Gives the node and each client of the application a new cluster of its own, whatever the configuration says.</summary>
+    /// <param name="services">Services of the application, after <c>AddRaft</c> or <c>AddRaftClient</c>.</param>
+    /// <exception cref="InvalidOperationException">The services contain neither a node nor a client.</exception>
     /// <remarks>
-    /// The node writes no file, and listens at a free loopback port, so tests can run in parallel. Its limits and timeouts still apply.
-    /// Clients of other clusters are not changed: see <see cref="ConnectRaftClientsTo"/>.
+    /// Call it in <c>ConfigureTestServices</c>. Each cluster is one node in memory, at a free loopback port, so tests can run in parallel.
+    /// Limits and timeouts still apply. A client gets no cluster of its own after <see cref="ConnectRaftClientsTo"/>.
     /// </remarks>
     public static IServiceCollection UseInMemoryRaft(this IServiceCollection services)
     {
         ArgumentNullException.ThrowIfNull(services);
-        if (!services.Any(SimulatedApplication.IsNode))
-            throw new InvalidOperationException($"The services have no node: call {nameof(UseInMemoryRaft)} after AddRaft, as in "
-                + $"ConfigureTestServices. For an application with AddRaftClient, call {nameof(ConnectRaftClientsTo)}");
+        if (!services.Any(service => SimulatedApplication.IsNode(service) || SimulatedApplication.IsRemoteClient(service)))
+            throw new InvalidOperationException($"The services have no node and no client: call {nameof(UseInMemoryRaft)} after AddRaft "
+                + "or AddRaftClient, as in ConfigureTestServices");
 
+        services.ConfigureAll<RaftClientOptions>(options => options.UsesLocalVoter = true);
         return services.PostConfigure<RaftOptions>(options =>
         {
-            // The name is unique, because a client of an earlier test may still try a port that this node gets.
-            SingleNode.Describe(options, $"test-{Guid.NewGuid():N}");
-            options.IsSingleNodeAssumed = false;
-            options.DataDirectory = null;
-            options.AllowInMemoryStorage = true;
-            options.Journal = null;
-            options.OperatorListen = null;
-            options.StopHostOnFailure = false;      // it would set the exit code of the test runner
+            SingleNode.DescribeInMemory(options, SingleNode.CreateUniqueName());
+            options.SingleNodeReason = null;
 
             // With the priority 0, the only node would run no leader work.
             options.Protocol = options.Protocol with { LeaderPriority = ProtocolOptions.Default.LeaderPriority };
@@ -55,6 +50,7 @@ public static class InMemoryRaftExtensions
             options.Cluster = cluster;
             options.Addresses = [$"{transport.LocalEndPoint}"];
             options.Tls = null;
+            options.UsesLocalVoter = false;
         });
     }
 }

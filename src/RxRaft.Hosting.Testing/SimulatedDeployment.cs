@@ -17,6 +17,7 @@ internal sealed record SimulatedDeployment(string Name, IReadOnlyList<NodeId> No
         options.Addresses = [.. Nodes.Select(ClientNetwork.GetAddress)];
         options.Tls = null;
         options.AllowPlaintext = true;
+        options.UsesLocalVoter = false;
     }
 
     public void ReplaceInNode(RaftOptions options)

@@ -16,4 +16,7 @@ public class RaftClusterBuilder
 
     /// <summary>One function for each part of the remote client. The client names these parts when it connects.</summary>
     internal List<Func<IServiceProvider, RaftPart>> ClientParts { get; } = [];
+
+    /// <summary>For each of those parts, adds it to a <see cref="LocalVoter"/>. Also gets the services of the application.</summary>
+    internal List<Action<RaftBuilder, IServiceProvider>> LocalVoterParts { get; } = [];
 }

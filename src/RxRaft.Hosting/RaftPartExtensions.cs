@@ -51,6 +51,16 @@ public static class RaftPartExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(createPart);
+        return builder.AddPart(createPart, (voter, application) =>
+            voter.AddPart(application.GetRequiredService<RaftPart<TState, TCommand, TResult>>()));
+    }
+
+    /// <summary>Adds a part that needs further services at a node.</summary>
+    internal static TBuilder AddPart<TBuilder, TState, TCommand, TResult>(
+        this TBuilder builder, Func<IServiceProvider, RaftPart<TState, TCommand, TResult>> createPart,
+        Action<RaftBuilder, IServiceProvider> addToLocalVoter)
+        where TBuilder : RaftClusterBuilder
+    {
         var services = builder.Services;
         if (services.Any(service => !service.IsKeyedService && service.ServiceType == typeof(IRaftClient<TState, TCommand, TResult>)))
             throw new InvalidOperationException($"A state machine with the state {typeof(TState).Name} and the same commands and results "
@@ -61,6 +71,7 @@ public static class RaftPartExtensions
         if (builder.GetSender is { } getSender)
         {
             builder.ClientParts.Add(GetPart);
+            builder.LocalVoterParts.Add(addToLocalVoter);
             ClientRegistration.Add(services, provider => RaftClient.ForPart(getSender(provider), GetPart(provider)));
             return builder;
         }

@@ -41,8 +41,8 @@ public static class RaftServiceCollectionExtensions
     /// <remarks>
     /// In addition to the types that <see cref="AddRaft(IServiceCollection, IConfiguration)"/> provides, services can inject
     /// <see cref="RaftNode{TState, TCommand, TResult}"/> and an observable of it. At any time they can inject
-    /// <see cref="IRaftClient{TState, TCommand, TResult}"/>. Its requests wait for the start of the node, at most for
-    /// <see cref="CommonNodeOptions.RequestTimeout"/>; its observations and feeds wait without a limit.
+    /// <see cref="IRaftClient{TState, TCommand, TResult}"/>. Its first request starts the node, if the host has not done that yet.
+    /// Its observations and feeds only wait for the start, without a limit.
     /// </remarks>
     /// <exception cref="InvalidOperationException">The services already contain a node.</exception>
     public static RaftBuilder<TState, TCommand, TResult> AddRaft<TState, TCommand, TResult>(
@@ -87,6 +87,11 @@ public static class RaftServiceCollectionExtensions
     /// Services can inject <see cref="IRaftClient{TState, TCommand, TResult}"/> or <see cref="RaftClient{TState, TCommand, TResult}"/> at
     /// any time, and a <see cref="TimeProvider"/> and an <see cref="IScheduler"/> as after <c>AddRaft</c>. The client connects when it is
     /// first injected, and logs its connections. The host starts without the cluster, but not with an option that is wrong or unknown.
+    /// <para>
+    /// In the environment Development, a client without <see cref="RaftClientOptions.Addresses"/> gets a voter in its own process, in
+    /// memory, and logs a warning. That voter runs the client's state machine and parts, but no outbox. In any other environment,
+    /// missing addresses are an error.
+    /// </para>
     /// </remarks>
     public static RaftClusterBuilder AddRaftClient<TState, TCommand, TResult>(
         this IServiceCollection services, IConfiguration section, IStateMachine<TState, TCommand, TResult> stateMachine)
@@ -110,8 +115,16 @@ public static class RaftServiceCollectionExtensions
         {
             GetSender = provider => provider.GetRequiredService<RaftClient<TState, TCommand, TResult>>().Sender,
         };
-        ClientRegistration.AddConfigured(services, stateMachine, configure, builder.ClientParts);
+        ClientRegistration.AddConfigured(services, stateMachine, configure, builder.ClientParts, AddLocalVoter);
         return builder;
+
+        void AddLocalVoter(IServiceCollection own, Action<RaftOptions> configureVoter, IServiceProvider application)
+        {
+            var voter = stateMachine is NoStateMachine
+                ? own.AddRaft(configureVoter)
+                : own.AddRaft(configureVoter, stateMachine).ServeClients();
+            foreach (var addPart in builder.LocalVoterParts) addPart(voter, application);
+        }
     }
 
     /// <summary>Adds a client that uses only parts of a cluster, such as its locks.</summary>

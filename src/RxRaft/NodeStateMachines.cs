@@ -29,7 +29,7 @@ internal sealed class NodeStateMachines(NodeRuntime runtime) : IPartVisitor<Raft
         PartValidation.ValidateList(options.Parts);
         var all = main is null ? options.Parts : [main, .. options.Parts];
 
-        var outboxes = options.Host?.Outboxes ?? (options.Time.RequiresOutboxHandlers ? [] : null);
+        var outboxes = options.Host is { } host ? host.Outboxes : options.Time.RequiresOutboxHandlers ? [] : null;
         foreach (var part in all) part.Accept(new PartValidation(options.Id, outboxes));
 
         var machines = new NodeStateMachines(new(options, [.. all.Select(part => part.Support)])) { All = all };

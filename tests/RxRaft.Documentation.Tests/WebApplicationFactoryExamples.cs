@@ -71,13 +71,13 @@ public sealed class WebApplicationFactoryExamples
     }
 
     [Fact]
-    public void Application_without_a_node_is_refused()
+    public void Application_without_a_node_or_a_client_is_refused()
     {
-        var services = new ServiceCollection().AddRaftClient(_ => { }).Services;
+        var services = new ServiceCollection();
 
         var refusal = Assert.Throws<InvalidOperationException>(services.UseInMemoryRaft);
 
-        Assert.EndsWith("call ConnectRaftClientsTo", refusal.Message);
+        Assert.Contains("after AddRaft or AddRaftClient", refusal.Message);
     }
 
     private static WebApplicationFactory<Program> CreateFactory() => new WebApplicationFactory<Program>()

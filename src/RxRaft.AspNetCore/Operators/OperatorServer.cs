@@ -49,7 +49,8 @@ internal sealed partial class OperatorServer(
         LogListening(url);
     }
 
-    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    /// <remarks>A decorator of hosted services hides <see cref="StartingAsync"/> from the host.</remarks>
+    public Task StartAsync(CancellationToken cancellationToken) => app is null ? StartingAsync(cancellationToken) : Task.CompletedTask;
 
     public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

@@ -39,6 +39,7 @@ internal sealed class SettingsLoader(
     private readonly SerialDisposable retry = new();
     private volatile string obstacle = "the cluster has no leader, or is out of reach";
     private volatile bool hasStoppedWaiting;
+    private bool hasBegun;
 
     /// <summary>Null until the first settings are published.</summary>
     private volatile AcceptedSettings? accepted;
@@ -60,6 +61,7 @@ internal sealed class SettingsLoader(
     /// <remarks>The first value of each observation is read linearizably, so a restart or a retry replays no old values.</remarks>
     public async Task StartingAsync(CancellationToken cancellationToken)
     {
+        hasBegun = true;
         if (IsSwitchedOff)
         {
             logger.SettingsIgnored(SettingsKeys.IgnoreSwitch);
@@ -104,7 +106,8 @@ internal sealed class SettingsLoader(
             : HealthCheckResult.Degraded($"{loaded}, and may be out of date: {problem}");
     }
 
-    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    /// <remarks>A decorator of hosted services hides <see cref="StartingAsync"/> from the host.</remarks>
+    public Task StartAsync(CancellationToken cancellationToken) => hasBegun ? Task.CompletedTask : StartingAsync(cancellationToken);
 
     public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

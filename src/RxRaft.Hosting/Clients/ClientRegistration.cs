@@ -3,6 +3,7 @@ using System.Linq;
 using System.Reactive.Concurrency;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 
 namespace RxRaft.Hosting;
@@ -36,33 +37,48 @@ internal static class ClientRegistration
     /// <summary>Implements <c>AddRaftClient</c>.</summary>
     public static void AddConfigured<TState, TCommand, TResult>(
         IServiceCollection services, IStateMachine<TState, TCommand, TResult> stateMachine, Action<RaftClientOptions> configure,
-        IEnumerable<Func<IServiceProvider, RaftPart>> parts)
+        IEnumerable<Func<IServiceProvider, RaftPart>> parts, LocalVoter.Setup addLocalVoter)
     {
         // The options have a name, because an application may be a client of several clusters.
         var name = $"{typeof(IRaftClient<TState, TCommand, TResult>)}";
         AddRemote(services, stateMachine, Connect);
         services.AddSingleton(provider =>
             new RegisteredClient(provider.GetRequiredService<RaftClient<TState, TCommand, TResult>>().Sender));
+        services.AddSingleton(provider => new LocalVoter<TState, TCommand, TResult>(addLocalVoter, provider));
         services.AddOptions<RaftClientOptions>(name).Configure(configure).ValidateOnStart();
         var subject = stateMachine is NoStateMachine ? "parts" : stateMachine.GetType().Name;
-        services.AddSingleton<IValidateOptions<RaftClientOptions>>(new Validator(name, subject));
+        services.AddSingleton<IValidateOptions<RaftClientOptions>>(provider =>
+            new Validator(name, subject, provider.GetService<IHostEnvironment>()));
 
         RequestSender Connect(IServiceProvider provider)
         {
-            var options = provider.GetRequiredService<IOptionsMonitor<RaftClientOptions>>().Get(name).Resolve().Match(
+            var configured = provider.GetRequiredService<IOptionsMonitor<RaftClientOptions>>().Get(name);
+            if (LocalVoter.FindReason(configured, provider.GetService<IHostEnvironment>()) is { } reason)
+                configured = provider.GetRequiredService<LocalVoter<TState, TCommand, TResult>>().Start(configured, reason);
+
+            var options = configured.Resolve().Match(
                 valid => valid, problems => throw new OptionsValidationException(name, typeof(RaftClientOptions), problems));
             var version = ClientVersion.Of(stateMachine) with { Parts = [.. parts.Select(getPart => getPart(provider).Support)] };
             return ClientConnector.Connect(provider, options, version);
         }
     }
 
-    private sealed class Validator(string optionsName, string stateMachine) : IValidateOptions<RaftClientOptions>
+    private sealed class Validator(string optionsName, string stateMachine, IHostEnvironment? host) : IValidateOptions<RaftClientOptions>
     {
-        public ValidateOptionsResult Validate(string? name, RaftClientOptions options) => name != optionsName
-            ? ValidateOptionsResult.Skip
-            : options.Resolve().Match(
-                _ => ValidateOptionsResult.Success,
-                problems => ValidateOptionsResult.Fail(problems.Map(problem => $"Raft client of {stateMachine}: {problem}")));
+        private const string LocalVoterHint =
+            ". A client runs without a cluster only in the environment Development, or in a test after UseInMemoryRaft";
+
+        public ValidateOptionsResult Validate(string? name, RaftClientOptions options)
+        {
+            if (name != optionsName) return ValidateOptionsResult.Skip;
+
+            // A local voter has no name or address yet, but the other options must be right.
+            var used = LocalVoter.FindReason(options, host) is null ? options : LocalVoter.Redirect(options, "local", "127.0.0.1:1");
+            return used.Resolve().Match(_ => ValidateOptionsResult.Success, problems => ValidateOptionsResult.Fail(problems.Map(Describe)));
+        }
+
+        private string Describe(string problem) =>
+            $"Raft client of {stateMachine}: {problem}{(problem == RaftClientOptions.NoAddresses ? LocalVoterHint : "")}";
     }
 }
 

@@ -6,7 +6,7 @@ using System.Threading.Tasks;
 
 namespace RxRaft.Hosting;
 
-/// <summary>The client that <c>AddRaft</c> provides. It waits for its node, as a remote client waits for a connection.</summary>
+/// <summary>The client that <c>AddRaft</c> provides. A request starts its node if necessary; a stream waits for that.</summary>
 /// <remarks>The node itself cannot be injected into a hosted service, because the host creates them all before it starts one.</remarks>
 internal sealed class HostedNodeClient<TState, TCommand, TResult>(
     RaftHost host, RaftOptions options, RaftPart<TState, TCommand, TResult>? part = null)
@@ -126,37 +126,38 @@ internal sealed class HostedNodeClient<TState, TCommand, TResult>(
 
         async IAsyncEnumerable<T> ReadLater([EnumeratorCancellation] CancellationToken token)
         {
-            await WaitForStartOrDisposalAsync(Timeout.InfiniteTimeSpan, token).ContinueInline();
+            await WaitForStartOrDisposalAsync(new(), Timeout.InfiniteTimeSpan, token).ContinueInline();
             if (StartedNode is not { } node) yield break;
 
             await foreach (var item in read(node).WithCancellation(token).ConfigureAwait(false)) yield return item;
         }
     }
 
-    private async Task WaitForStartOrDisposalAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    private async Task WaitForStartOrDisposalAsync(TaskCompletionSource happened, TimeSpan timeout, CancellationToken cancellationToken)
     {
         // The caller must not continue on the thread that starts the host.
-        var happened = new TaskCompletionSource();
         using var subscription = host.NodeStarted.FirstOrDefaultAsync().Subscribe(node =>
         {
-            if (node is null) happened.SetResult();
-            else node.Runtime.Threads.Observers.Run(happened.SetResult);
+            if (node is null) happened.TrySetResult();
+            else node.Runtime.Threads.Observers.Run(() => happened.TrySetResult());
         });
         await happened.Task.WaitAsync(timeout, host.Time, cancellationToken).ContinueInline();
     }
 
     private async Task<IRaftClient<TState, TCommand, TResult>> WaitForNodeAsync(CancellationToken cancellationToken)
     {
+        // The host may never start without the reply, as when a program takes a lock for its migrations between Build and Run.
+        var happened = new TaskCompletionSource();
+        using var start = host.ScheduleStart(failure => happened.TrySetException(failure));
         try
         {
-            await WaitForStartOrDisposalAsync(options.RequestTimeout, cancellationToken).ContinueInline();
+            await WaitForStartOrDisposalAsync(happened, options.RequestTimeout, cancellationToken).ContinueInline();
         }
         catch (TimeoutException)
         {
-            throw RaftRequestException.ForTimeout(
-                "the node has not started: start the host, and use the node in StartAsync of a service or later", mayHaveEffect: false);
+            throw RaftRequestException.ForTimeout("the node is still starting", mayHaveEffect: false);
         }
 
-        return StartedNode ?? throw new ObjectDisposedException(nameof(RaftNode), "The host was disposed before its node had started");
+        return StartedNode ?? throw RaftHost.CreateDisposedFailure();
     }
 }

@@ -50,7 +50,7 @@ internal sealed class NodeFactory(
                 CreateRunLog       = work => workLogger.CreateRunLog(work, "this node leads", write => write()),
                 LogMissingCheck    = loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory).CheckUnavailable,
                 LogWrongKeys       = log.Wrap(loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory)).QueryKeysWrong,
-                Outboxes           = [.. handled],
+                Outboxes           = options.RequiresOutboxHandlers ? [.. handled] : null,
             };
 
             node = environment.StartNode(startNode, new()

@@ -3,6 +3,7 @@ using System.Linq;
 using System.Reactive.Linq;
 using System.Reactive.Subjects;
 using System.Runtime.CompilerServices;
+using System.Runtime.ExceptionServices;
 using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.Hosting;
@@ -14,7 +15,8 @@ namespace RxRaft.Hosting;
 /// <summary>Starts the node with the .NET host, transfers leadership when the shutdown begins, and stops the node.</summary>
 /// <remarks>
 /// Hosted services may need the node while they start and stop, in whatever order they were added. So it starts in the phase before
-/// theirs, and stops in the phase after theirs.
+/// theirs, and stops in the phase after theirs. A decorator of hosted services hides those phases, and so does the old
+/// <c>WebHostBuilder</c>. The node then starts in its turn, and stops when it is disposed. A request starts it even before the host.
 /// </remarks>
 /// <param name="startNode">Starts the node on its storage and transport.</param>
 /// <param name="nodeFactory">Opens the storage and the transport.</param>
@@ -33,6 +35,9 @@ internal sealed class RaftHost(
     private readonly TaskCompletionSource stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource shutdownTimeout = new();       // cancelled when the host no longer waits
     private readonly ConcurrentQueue<Func<CancellationToken, Task>> leaderServiceStops = new();
+    private readonly Lock startGate = new();
+    private ExceptionDispatchInfo? startFailure;
+    private bool isDisposed;
     private Task? transferTask;
     private int stopping;
 
@@ -73,26 +78,56 @@ internal sealed class RaftHost(
         + $"runs earlier, such as the constructor of a hosted service, can inject IRaftClient<...>, or IObservable<{nameof(RaftNode)}> or "
         + $"IObservable<{nameof(RaftNode)}<...>>, which emits the node once it has started");
 
+    public static ObjectDisposedException CreateDisposedFailure() =>
+        new(nameof(RaftNode), "The host was disposed before its node had started");
+
     /// <summary>Registers a leader service, which must return before the node transfers leadership.</summary>
     public void StopBeforeTransfer(Func<CancellationToken, Task> stopService) => leaderServiceStops.Enqueue(stopService);
 
     public void LogObserverFailure(string stream, Exception failure) => logger.ObserverFailed(failure, stream);
 
+    /// <summary>Starts the node, unless that has happened. After a failure, each call throws the same exception. Thread-safe.</summary>
+    public void Start()
+    {
+        lock (startGate)
+        {
+            startFailure?.Throw();
+            if (Running is not null) return;
+            if (isDisposed) throw CreateDisposedFailure();
+
+            try
+            {
+                StartNode();
+            }
+            catch (Exception failure)
+            {
+                startFailure = ExceptionDispatchInfo.Capture(failure);
+                throw;
+            }
+        }
+    }
+
+    /// <summary>Calls <see cref="Start"/> on another thread, unless the result is disposed before.</summary>
+    /// <remarks>The caller may be the constructor of a service that the start needs.</remarks>
+    public IDisposable ScheduleStart(Action<Exception> onFailure) => Time.CreateTimer(_ =>
+    {
+        try
+        {
+            Start();
+        }
+        catch (Exception failure)
+        {
+            onFailure(failure);
+        }
+    }, state: null, TimeSpan.Zero, Timeout.InfiniteTimeSpan);
+
     public Task StartingAsync(CancellationToken cancellationToken)
     {
-        var running = nodeFactory.StartNode(options.Value, startNode, () => DisposeAsync().AsTask(), clientServing.IsNeeded);
-        Running = running;
-        serveOperators(running);
-        running.Resources.Peers.ServeRenewals((part, request) => running.Node.FindPart(part)?.LeaseRenewer?.Renew(request) ?? []);
-        Monitoring = MonitorNodeAsync(running.Node);
-        if (clientServing.IsNeeded) clientServing.Start(this);
-        nodeStarted.OnNext(running.Node);
-        _ = Monitoring.ContinueWith(
-            _ => EndNodeStarted(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        Start();
         return Task.CompletedTask;
     }
 
-    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    public Task StartAsync(CancellationToken cancellationToken) => StartingAsync(cancellationToken);
 
     public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
@@ -111,7 +146,7 @@ internal sealed class RaftHost(
         await transferTask.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    public Task StopAsync(CancellationToken cancellationToken) => StoppingAsync(cancellationToken);
 
     /// <param name="cancellationToken">Ends the wait, also that of a disposal that began before.</param>
     public async Task StoppedAsync(CancellationToken cancellationToken)
@@ -136,6 +171,7 @@ internal sealed class RaftHost(
     /// </summary>
     public async ValueTask DisposeAsync()
     {
+        lock (startGate) isDisposed = true;
         if (Running is not null)            // otherwise the options may be invalid
         {
             using var timeout = new LinkedTimeout(options.Value.LeadershipTransferTimeout, Time, shutdownTimeout.Token);
@@ -143,6 +179,19 @@ internal sealed class RaftHost(
         }
 
         EndNodeStarted();
+    }
+
+    private void StartNode()
+    {
+        var running = nodeFactory.StartNode(options.Value, startNode, () => DisposeAsync().AsTask(), clientServing.IsNeeded);
+        Running = running;
+        serveOperators(running);
+        running.Resources.Peers.ServeRenewals((part, request) => running.Node.FindPart(part)?.LeaseRenewer?.Renew(request) ?? []);
+        Monitoring = MonitorNodeAsync(running.Node);
+        if (clientServing.IsNeeded) clientServing.Start(this);
+        nodeStarted.OnNext(running.Node);
+        _ = Monitoring.ContinueWith(
+            _ => EndNodeStarted(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
     }
 
     private IObservable<T> Guard<T>(IObservable<T> source, [CallerMemberName] string name = "") =>

@@ -30,8 +30,8 @@ internal sealed class SystemEnvironment(ILoggerFactory loggerFactory, IHostEnvir
             var identity  = (storage as FileStorage)?.RecoveredIdentity ?? ClusterIdentity.None;
             var transport = TcpTransport.Start(
                 resolved.Transport with { OnEvent = eventLogger.LogTransportEvent, GetClusterIdentity = () => identity });
-            if (options.IsSingleNodeAssumed)
-                logger.SingleNodeAssumed(resolved.Cluster, transport.LocalEndPoint, options.DataDirectory ?? "memory");
+            if (options.SingleNodeReason is { } reason)
+                logger.SingleNodeAssumed(reason, resolved.Cluster, transport.LocalEndPoint, options.DataDirectory ?? "memory");
 
             var peers = new TcpPeerRequests(transport);
             return new(storage, transport, peers, transport.Clients, journal, () => CloseAsync(journal, transport, closeStorage));
@@ -88,7 +88,7 @@ internal sealed class SystemEnvironment(ILoggerFactory loggerFactory, IHostEnvir
 
     private (IStorage Storage, Action Close) OpenStorage(RaftOptions options, ResolvedRaftOptions resolved)
     {
-        if (!options.IsSingleNodeAssumed)
+        if (options.SingleNodeReason is null)
             logger.NodeStarting(resolved.NodeId, resolved.Cluster, resolved.Transport.Listen, options.DataDirectory ?? "memory");
         if (options.DataDirectory is not { } directory)
         {
@@ -96,7 +96,7 @@ internal sealed class SystemEnvironment(ILoggerFactory loggerFactory, IHostEnvir
                 throw new ArgumentException($"Raft: {nameof(options.DataDirectory)} is missing, so a restart would lose all data: "
                     + $"name a directory or, for a test, set {nameof(options.AllowInMemoryStorage)} to true");
 
-            if (!options.IsSingleNodeAssumed) logger.InMemoryStorageUsed(resolved.NodeId);
+            if (options.SingleNodeReason is null) logger.InMemoryStorageUsed(resolved.NodeId);
             return (new InMemoryStorage(), () => { });
         }
 

@@ -109,8 +109,11 @@ public sealed record RaftOptions : CommonNodeOptions
     /// <summary>Limits for the health check.</summary>
     public RaftHealthOptions Health { get; set; } = new();
 
-    /// <summary>Whether <see cref="SingleNode"/> has described the cluster, because no option did.</summary>
-    internal bool IsSingleNodeAssumed { get; set; }
+    /// <summary>Why <see cref="SingleNode"/> has described the cluster, for a warning; null if the application has.</summary>
+    internal string? SingleNodeReason { get; set; }
+
+    /// <summary>Whether the node refuses to start with an outbox that has no handler.</summary>
+    internal bool RequiresOutboxHandlers { get; set; } = true;
 
     internal bool HasOperatorServer { get; set; }
 

@@ -227,15 +227,17 @@ public sealed class RaftClient<TState, TCommand, TResult> : IRaftClient<TState, 
         new() { Call = stateMachine.CommandSerializer.ToByteString(command, nameof(command)) },
         static reply => reply.Value.Value_.Memory, cancellationToken);
 
-    private static Wire.Query Encode<TArgument, T>(RaftQuery<TState, TArgument, T> query, TArgument argument)
+    private Wire.Query Encode<TArgument, T>(RaftQuery<TState, TArgument, T> query, TArgument argument)
     {
         ArgumentNullException.ThrowIfNull(query);
+        if (sender.Part is null) sender.Options.OnQuery?.Invoke(query);
         return new() { Name = query.Name, Argument = query.ArgumentSerializer.ToByteString(argument, nameof(argument)) };
     }
 
-    private static Wire.Query Encode<TArgument>(FeedFilter<TState, TCommand, TResult, TArgument> filter, TArgument argument)
+    private Wire.Query Encode<TArgument>(FeedFilter<TState, TCommand, TResult, TArgument> filter, TArgument argument)
     {
         ArgumentNullException.ThrowIfNull(filter);
+        if (sender.Part is null) sender.Options.OnQuery?.Invoke(filter);
         return new() { Name = filter.Name, Argument = filter.ArgumentSerializer.ToByteString(argument, nameof(argument)) };
     }
 

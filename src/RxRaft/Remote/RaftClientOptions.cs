@@ -7,6 +7,8 @@ namespace RxRaft;
 /// <remarks>For <c>AddRaftClient</c> and <c>RaftClient.Connect</c>. A client reads them once, when it is created.</remarks>
 public sealed record RaftClientOptions
 {
+    internal const string NoAddresses = $"{nameof(Addresses)} is empty: give host:port of at least one node";
+
     /// <summary>The name of the cluster. Required.</summary>
     public string Cluster { get; set; } = "";
 
@@ -51,6 +53,12 @@ public sealed record RaftClientOptions
     /// <summary>Gets the name of a stream, and the exception of its observer. A host logs them.</summary>
     internal Action<string, Exception> OnObserverFailed { get; init; } = ObserverGuard.WriteToStandardError;
 
+    /// <summary>Gets each query and filter of the main state machine, on the caller's thread, before it is sent.</summary>
+    internal Action<RaftQuery>? OnQuery { get; init; }
+
+    /// <summary>Whether a host starts a voter for this client in its own process, whatever the other options say.</summary>
+    internal bool UsesLocalVoter { get; set; }
+
     /// <summary>The sockets, threads and clock to use.</summary>
     internal INetwork Network { get; init; } = SocketNetwork.Default;
 
@@ -77,7 +85,7 @@ public sealed record RaftClientOptions
     internal IEnumerable<string> FindProblems()
     {
         if (FindClusterProblem() is { } clusterProblem) yield return clusterProblem;
-        if (Addresses is not { Count: > 0 }) yield return $"{nameof(Addresses)} is empty: give host:port of at least one node";
+        if (Addresses is not { Count: > 0 }) yield return NoAddresses;
         foreach (var address in Addresses ?? [])
             if (FindProblem(address) is { } problem) yield return $"The address '{address}' is invalid: {problem}";
         if (RequestTimeouts.FindProblem(RequestTimeout).Case is string timeoutProblem) yield return timeoutProblem;

@@ -23,6 +23,6 @@ internal sealed record HostHooks(INodeTelemetry Telemetry, Func<Task> Stop)
 
     public WorkTracker Work { get; init; } = WorkTracker.None;
 
-    /// <summary>The outboxes for which the application has handlers.</summary>
-    public HandledOutbox[] Outboxes { get; init; } = [];
+    /// <summary>The outboxes for which the application has handlers; null if none needs one.</summary>
+    public HandledOutbox[]? Outboxes { get; init; } = [];
 }

@@ -1,4 +1,3 @@
-using System.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.Configuration;
@@ -63,18 +62,27 @@ public sealed class ClientRegistrationTests
     }
 
     [Fact]
-    public async Task Request_before_the_start_of_the_host_gets_the_remedy()
+    public async Task Request_before_the_start_of_the_host_starts_the_node_once()
     {
-        var section = TestOptions.CreateSection(
-            ("Cluster", "test"), ("Id", "1"), ("Listen", "127.0.0.1:1"), ("Peers:1", "127.0.0.1:1"), ("RequestTimeout", "00:00:00.010"));
-        using var host = ClientContract.CreateHost(services => services.AddRaft(section, ListStateMachine.Instance));
+        await using var hosts = TestHosts.Create(1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance));
+        var client = hosts.GetService<IRaftClient<Arr<string>, string, int>>();
+
+        Assert.Equal(1, await client.ProposeAsync("early"));
+        await hosts.First.StartAsync();
+        Assert.Equal(2, await client.ProposeAsync("late"));
+    }
+
+    [Fact]
+    public async Task Request_before_the_start_gets_the_same_failure_as_the_host()
+    {
+        using var host = ClientContract.CreateHost(services =>
+            services.AddRaft(TestOptions.CreateSection(TestOptions.Required), ListStateMachine.Instance));
         var client = host.Services.GetRequiredService<IRaftClient<Arr<string>, string, int>>();
 
-        var failure = await Assert.ThrowsAsync<RaftRequestException>(() => client.ProposeAsync("early"));
-        var ofStream = await Assert.ThrowsAsync<CommandStreamException>(
-            async () => await client.ProposeInOrder(AsyncEnumerable.Repeat("early", 1)).CountAsync());
+        var failure = await Assert.ThrowsAsync<ArgumentException>(() => client.ProposeAsync("early"));
 
-        Assert.All<RaftException>([failure, ofStream], one => Assert.Contains("start the host", one.Message, StringComparison.Ordinal));
+        Assert.Contains("DataDirectory is missing", failure.Message, StringComparison.Ordinal);
+        Assert.Same(failure, await Record.ExceptionAsync(() => host.StartAsync()));
     }
 
     [Theory]

@@ -39,7 +39,7 @@ internal sealed class JobSchedule(string cron, TimeZoneInfo zone, Func<DateTime,
             {
                 return CronExpression.Parse(text, fields.Length == 6 ? CronFormat.IncludeSeconds : CronFormat.Standard);
             }
-            catch (Exception failure) when (failure is FormatException or ArgumentException or MissingSeedException)
+            catch (Exception failure)       // the types differ between the versions of Cronos
             {
                 throw Refuse($"{failure.Message.TrimEnd('.')}. Write minute, hour, day, month and weekday, such as '0 3 * * *'");
             }

@@ -43,9 +43,10 @@ internal static partial class LogMessages
     public static partial void CheckUnavailable(this ILogger logger, string problem);
 
     [LoggerMessage(45, LogLevel.Warning,
-        "Cluster, Id, Listen and Peers are not set, and the environment is Development. So this process is the only node of the cluster "
-        + "'{Cluster}', at {EndPoint}, with its data in {Storage}")]
-    public static partial void SingleNodeAssumed(this ILogger logger, ClusterName cluster, IPEndPoint endPoint, string storage);
+        "{Reason}. So this process is the only node of the cluster '{Cluster}', at {EndPoint}, with its data in {Storage}. "
+        + "It shares no lock, work or state with any other process")]
+    public static partial void SingleNodeAssumed(
+        this ILogger logger, string reason, ClusterName cluster, IPEndPoint endPoint, string storage);
 
     [LoggerMessage(44, LogLevel.Information,
         "{Node} writes to {Directory}, inside the content root. A default host watches all files there, which can cost a fifth of the "

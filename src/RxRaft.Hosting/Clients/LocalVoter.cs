@@ -1,0 +1,90 @@
+using System.Collections.Generic;
+using System.Threading;
+using System.Threading.Tasks;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace RxRaft.Hosting;
+
+/// <summary>Decides whether a client gets a voter in its own process instead of a cluster.</summary>
+internal static class LocalVoter
+{
+    /// <summary>Adds the voter with its parts to services of its own. Also gets the services of the application.</summary>
+    public delegate void Setup(IServiceCollection voter, Action<RaftOptions> configure, IServiceProvider application);
+
+    /// <summary>Says why the client gets one; null if it needs a cluster.</summary>
+    public static string? FindReason(RaftClientOptions options, IHostEnvironment? host) =>
+        OpenApiBuild.IsRunning ? OpenApiBuild.Reason
+        : options.UsesLocalVoter ? "UseInMemoryRaft was called"
+        : options.Addresses is not { Count: > 0 } && host?.IsDevelopment() == true
+            ? "The Raft client has no Addresses, and the environment is Development"
+        : null;
+
+    /// <summary>Replaces all options that describe the cluster.</summary>
+    public static RaftClientOptions Redirect(RaftClientOptions options, string cluster, string address) =>
+        options with { Cluster = cluster, Addresses = [address], Tls = null };
+}
+
+/// <summary>A cluster of one node in memory, for one client in the same process. The client reaches it over loopback.</summary>
+/// <remarks>It has services of its own, so the application sees the same services as with a real cluster. Thread-safe.</remarks>
+internal sealed class LocalVoter<TState, TCommand, TResult>(LocalVoter.Setup setup, IServiceProvider application)
+    : IAsyncDisposable, IDisposable
+{
+    private readonly Lock gate = new();
+    private readonly Dictionary<string, RaftQuery> queries = [];
+    private ServiceProvider? services;
+
+    /// <summary>Starts the node, and returns the options with which the client reaches it.</summary>
+    /// <param name="reason">For the warning in the log.</param>
+    public RaftClientOptions Start(RaftClientOptions client, string reason)
+    {
+        var cluster = SingleNode.CreateUniqueName();
+        var voter = new ServiceCollection();
+        voter.AddSingleton(application.GetRequiredService<ILoggerFactory>());
+        voter.AddSingleton<IHostApplicationLifetime, NoLifetime>();
+        if (application.GetService<IHostEnvironment>() is { } environment) voter.AddSingleton(environment);
+        setup(voter, Configure, application);
+
+        services = voter.BuildServiceProvider();
+        var host = services.GetRequiredService<RaftHost>();
+        host.Start();
+        var address = services.GetRequiredService<TcpTransport>().LocalEndPoint;
+        return LocalVoter.Redirect(client, cluster, $"{address}") with { OnQuery = query => Offer(host.Node, query) };
+
+        void Configure(RaftOptions options)
+        {
+            SingleNode.DescribeInMemory(options, cluster);
+            options.SingleNodeReason = reason;
+            options.RequiresOutboxHandlers = false;     // only the application of the real nodes has them
+        }
+    }
+
+    public ValueTask DisposeAsync() => services?.DisposeAsync() ?? default;
+
+    public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
+
+    /// <summary>Real nodes list their queries in <c>ServeClients</c>. This one learns each from the client's first call.</summary>
+    private void Offer(RaftNode node, RaftQuery query)
+    {
+        lock (gate)
+        {
+            if (queries.ContainsKey(query.Name) || node is not RaftNode<TState, TCommand, TResult> served) return;
+
+            served.Queries.Offer([.. queries.Values, query]);
+            queries.Add(query.Name, query);
+        }
+    }
+
+    /// <summary>The voter serves until it is disposed, because the application needs it during its shutdown.</summary>
+    private sealed class NoLifetime : IHostApplicationLifetime
+    {
+        public CancellationToken ApplicationStarted => CancellationToken.None;
+
+        public CancellationToken ApplicationStopping => CancellationToken.None;
+
+        public CancellationToken ApplicationStopped => CancellationToken.None;
+
+        public void StopApplication() { }
+    }
+}
