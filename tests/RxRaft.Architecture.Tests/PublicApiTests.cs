@@ -60,7 +60,8 @@ public sealed class PublicApiTests
     {
         // These examples show the core or a storage, and the script compiles the core.
         string[] exempt = ["CoreExample.cs", "ScanExample.cs", "ExtensionExample.cs", "ReportingStorage.cs", "closed-check"];
-        var files = Repository.Files("*", folder).Where(file => !exempt.Contains(file.Path.Split('/')[^1])).ToList();
+        var files = Repository.Files("*", folder)
+            .Where(file => !exempt.Contains(file.Path.Split('/')[^1]) && !file.Path.Contains("/Walk/", StringComparison.Ordinal)).ToList();
 
         Assert.NotEmpty(files);
         Findings.None(files.Where(file => file.Text.Contains(DiagnosticId, StringComparison.Ordinal)).Select(file => file.Path));

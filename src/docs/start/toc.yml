@@ -10,6 +10,8 @@
   href: 4-three-nodes.md
 - name: 5. Kill the leader
   href: 5-kill-the-leader.md
+- name: Raft as a Scan
+  href: raft-as-a-scan.md
 - name: FAQ
   href: faq.md
 - name: Coming from etcd, Consul or Redis locks
