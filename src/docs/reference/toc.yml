@@ -12,6 +12,16 @@
   href: tool.md
 - name: HTTP endpoints
   href: endpoints.md
+- name: Jobs in detail
+  href: jobs.md
+- name: Workers in detail
+  href: workers.md
+- name: Settings in detail
+  href: settings.md
+- name: Upgrades in detail
+  href: upgrades.md
+- name: Swarm tests in detail
+  href: swarm.md
 - name: Platforms
   href: platforms.md
 - name: Glossary
