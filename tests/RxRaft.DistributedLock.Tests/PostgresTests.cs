@@ -1,9 +1,7 @@
 using System.Collections.Generic;
-using System.IO;
 using System.Linq;
 using System.Threading;
 using System.Threading.Tasks;
-using CliWrap;
 using Microsoft.EntityFrameworkCore;
 using Workers;
 
@@ -13,24 +11,18 @@ namespace RxRaft.DistributedLock;
 [Trait(Category.Name, Category.Postgres)]
 public sealed class PostgresTests : IAsyncLifetime
 {
-    private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("rxraft-postgres-");
-    private readonly int[] ports = [.. FreePorts.GetPorts(2)];
+    private readonly PostgresServer server = new();
+    private readonly int nodePort = FreePorts.GetEndPoint().Port;
     private readonly List<TestProcess> processes = [];
 
-    private string Connection => $"Host=127.0.0.1;Port={ports[0]};Username=test;Database=billing";
+    private string Connection => $"Host=127.0.0.1;Port={server.Port};Username=test;Database=billing";
 
-    public async Task InitializeAsync()
-    {
-        if (Environment.IsPrivilegedProcess) await Programs.Create("chown", "postgres", directory.FullName).RunAsync();
-        await CreateCommand("initdb", "--username=test", "--auth=trust", "--no-sync").RunAsync();
-        await CreateCommand("pg_ctl", "start", "--log=log", "-o", $"-p {ports[0]} -h 127.0.0.1 -k '' -F").RunAsync();
-    }
+    public Task InitializeAsync() => server.StartAsync();
 
-    public async Task DisposeAsync()
+    public Task DisposeAsync()
     {
         foreach (var process in processes) process.Dispose();
-        await CreateCommand("pg_ctl", "stop", "--mode=immediate").RunAsync();
-        directory.Delete(recursive: true);
+        return server.StopAsync();
     }
 
     [Fact]
@@ -38,8 +30,8 @@ public sealed class PostgresTests : IAsyncLifetime
     {
         await using BillingDb db = Connect(), blocker = Connect();
         await db.Database.EnsureCreatedAsync();
-        Start("--Role=node", "--environment=Development", "--Raft:Id=1", $"--Raft:Listen=127.0.0.1:{ports[1]}",
-            $"--Raft:Peers:1=127.0.0.1:{ports[1]}", "--Raft:OperatorListen=127.0.0.1:0");
+        Start("--Role=node", "--environment=Development", "--Raft:Id=1", $"--Raft:Listen=127.0.0.1:{nodePort}",
+            $"--Raft:Peers:1=127.0.0.1:{nodePort}", "--Raft:OperatorListen=127.0.0.1:0");
         var paused = StartWorker("A");
         StartWorker("B");
 
@@ -63,7 +55,7 @@ public sealed class PostgresTests : IAsyncLifetime
         }
 
         Assert.Equal(0, db.CountDuplicates());
-        Assert.Contains("idle-in-transaction timeout", await File.ReadAllTextAsync(Path.Combine(directory.FullName, "log")));
+        Assert.Contains("idle-in-transaction timeout", await server.ReadLogAsync());
 
         int CountQueues(string worker) => db.Progress.Count(row => row.Worker == worker && row.Name != Reporter.Report);
 
@@ -92,21 +84,12 @@ public sealed class PostgresTests : IAsyncLifetime
 
     private TestProcess StartWorker(string name) =>
         Start("--Role=worker", $"--Name={name}", $"--Postgres={Connection};Application Name={name}",
-            $"--Raft:Addresses:0=127.0.0.1:{ports[1]}");
+            $"--Raft:Addresses:0=127.0.0.1:{nodePort}");
 
     private TestProcess Start(params string[] settings)
     {
         string[] common = [typeof(BillingDb).Assembly.Location, "--Raft:Cluster=billing", "--Logging:LogLevel:Default=Warning"];
         processes.Add(new(Programs.Dotnet([.. common, .. settings])));
         return processes[^1];
-    }
-
-    /// <remarks>PostgreSQL refuses to run as root.</remarks>
-    private Command CreateCommand(string name, params string[] arguments)
-    {
-        var program = Path.Combine(Directory.GetDirectories("/usr/lib/postgresql").Max(StringComparer.Ordinal)!, "bin", name);
-        string[] user = Environment.IsPrivilegedProcess ? ["--reuid=postgres", "--regid=postgres", "--clear-groups"] : [];
-        return Programs.Create("setpriv", [.. user, "env", "LC_ALL=C", program, "--pgdata=data", .. arguments])
-            .WithWorkingDirectory(directory.FullName);
     }
 }

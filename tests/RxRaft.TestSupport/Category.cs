@@ -12,7 +12,7 @@ public static class Category
     /// <summary>Takes many seconds, mostly in other processes, in real time or with many seeds.</summary>
     public const string Slow = "Slow";
 
-    /// <summary>Needs the server of PostgreSQL, as Debian installs it.</summary>
+    /// <summary>Needs the server of PostgreSQL and PgBouncer, as Debian installs them.</summary>
     public const string Postgres = "Postgres";
 
     /// <summary>Needs redis-cli and redis-benchmark.</summary>
