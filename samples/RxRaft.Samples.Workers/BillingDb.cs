@@ -27,8 +27,6 @@ internal sealed record Invoice(string Queue, long Order, DateTime CreatedAt)
 
 internal sealed class BillingDb(DbContextOptions<BillingDb> options) : DbContext(options)
 {
-    public DbSet<Fence> Fences => Set<Fence>();
-
     public DbSet<Progress> Progress => Set<Progress>();
 
     public DbSet<Invoice> Invoices => Set<Invoice>();
@@ -42,4 +40,6 @@ internal sealed class BillingDb(DbContextOptions<BillingDb> options) : DbContext
     public List<Progress> ReadProgress() => [.. Progress.AsNoTracking().OrderBy(row => row.Name)];
 
     public int CountDuplicates() => Invoices.GroupBy(invoice => new { invoice.Queue, invoice.Order }).Count(same => same.Count() > 1);
+
+    protected override void OnModelCreating(ModelBuilder modelBuilder) => modelBuilder.AddFences();
 }

@@ -1,6 +1,7 @@
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.Options;
 using RxRaft;
+using RxRaft.EntityFrameworkCore;
 using RxRaft.Hosting;
 
 namespace Workers;

@@ -1,5 +1,6 @@
 using Microsoft.EntityFrameworkCore;
 using RxRaft.DistributedLock;
+using RxRaft.EntityFrameworkCore;
 
 namespace Workers;
 

@@ -67,9 +67,11 @@ public sealed class PublicApiTests
         Findings.None(files.Where(file => file.Text.Contains(DiagnosticId, StringComparison.Ordinal)).Select(file => file.Path));
     }
 
+    /// <remarks>The fence depends on no other package of RxRaft, and its failures are those of a database.</remarks>
     [Fact]
     public void Stable_exceptions_have_one_base() => Findings.None(
         from type in OrdinaryTypes
+        where type.Assembly != typeof(EntityFrameworkCore.Fence).Assembly
         where type.IsAssignableTo(typeof(Exception)) && !type.IsAssignableTo(typeof(RaftException)) && !IsExperimental(type)
         select $"{type} must derive from {nameof(RaftException)}");
 

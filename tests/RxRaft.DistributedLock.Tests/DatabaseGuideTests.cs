@@ -7,7 +7,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Reactive.Testing;
-using Workers;
+using RxRaft.EntityFrameworkCore;
 
 namespace RxRaft.DistributedLock;
 
@@ -137,13 +137,13 @@ public sealed class DatabaseGuideTests
 
     internal sealed class ShopDb(DbContextOptions<ShopDb> options) : DbContext(options)
     {
-        public DbSet<Fence> Fences => Set<Fence>();
-
         public DbSet<Order> Orders => Set<Order>();
 
         public DbSet<Invoice> Invoices => Set<Invoice>();
 
         public DbSet<Statement> Statements => Set<Statement>();
+
+        protected override void OnModelCreating(ModelBuilder modelBuilder) => modelBuilder.AddFences();
     }
 
     internal sealed class Order

@@ -59,7 +59,7 @@ internal static class ControlPage
         {
             await using var db = await services.GetRequiredService<IDbContextFactory<BillingDb>>().CreateDbContextAsync();
             await db.Database.EnsureCreatedAsync();
-            await db.Fences.AnyAsync();     // a database that has other tables gets none of ours
+            await db.Progress.AnyAsync();   // a database that has other tables gets none of ours
             return true;
         }
         catch (Exception failure) when (failure is DbException or ArgumentException or InvalidOperationException)
