@@ -6,7 +6,8 @@ namespace RxRaft.Architecture;
 /// <summary>The list of planted defects matches the sources.</summary>
 public sealed class DefectTests
 {
-    private static readonly Seq<Defect> Defects = Defect.ParseList(Repository.Read("tests/RxRaft.Verification/Defects/defects.txt"));
+    private static readonly Seq<Defect> Defects =
+        Defect.ParseList(Repository.Read("tests/verification/RxRaft.Verification/Defects/defects.txt"));
 
     [Fact]
     public void List_contains_at_least_sixty_defects_in_order() =>

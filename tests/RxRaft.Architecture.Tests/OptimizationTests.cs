@@ -8,7 +8,7 @@ public sealed class OptimizationTests
     [Fact]
     public void Each_switch_matches_one_place_in_the_sources()
     {
-        var blocks = Repository.Read("tests/RxRaft.Benchmarks/optimizations.txt").Trim().Split("\n\n")[1..];
+        var blocks = Repository.Read("tests/benchmarks/RxRaft.Benchmarks/optimizations.txt").Trim().Split("\n\n")[1..];
         var edits = blocks.SelectMany(block => block.Split('\n', StringSplitOptions.TrimEntries)[2..].Chunk(3))
             .Select(lines => (File: lines[0], Text: lines[1])).ToList();
 

@@ -14,7 +14,7 @@ public sealed class PublicApiTests
     private const string DiagnosticId = "RXRAFT001";
 
     private static readonly Assembly[] Libraries =
-        [.. Repository.Files("*.csproj", "src").Select(project => Assembly.Load(Path.GetFileNameWithoutExtension(project.Path)))];
+        [.. Repository.ShippedAssemblies.Select(Assembly.Load)];
 
     private static readonly Type[] PublicTypes = [.. Libraries.SelectMany(library => library.GetExportedTypes())];
 

@@ -17,7 +17,7 @@ public sealed class ReducerPurityTests
     private static readonly Assembly[] Assemblies =
     [
         typeof(ReducerPurityTests).Assembly,
-        .. Repository.Files("*.csproj", "src").Select(project => Assembly.Load(Path.GetFileNameWithoutExtension(project.Path)))
+        .. Repository.ShippedAssemblies.Select(Assembly.Load)
             .Where(library => library != typeof(Raft).Assembly),
     ];
 

@@ -20,6 +20,11 @@ internal static class Repository
 {
     private static readonly string Root = FindRoot(AppContext.BaseDirectory);
 
+    /// <summary>The names of the assemblies that are built from src.</summary>
+    public static IEnumerable<string> ShippedAssemblies => Files("*.csproj", "src")
+        .Where(project => !project.Path.StartsWith("src/RxRaft.Templates/", StringComparison.Ordinal))
+        .Select(project => Path.GetFileNameWithoutExtension(project.Path));
+
     public static string Read(string path) => File.ReadAllText(Path.Combine(Root, path));
 
     public static bool Has(string path) => File.Exists(Path.Combine(Root, path));

@@ -102,7 +102,7 @@ public sealed class AspireExamples
     {
         public class Bank : IProjectMetadata
         {
-            public string ProjectPath => Path.Combine(Page.Root, "samples", "RxRaft.Templates", "service", "Service.1.csproj");
+            public string ProjectPath => Path.Combine(Page.Root, "src", "RxRaft.Templates", "service", "Service.1.csproj");
         }
 
         public sealed class Shop : Bank;

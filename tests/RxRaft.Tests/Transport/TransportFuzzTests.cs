@@ -2,7 +2,7 @@ using RxRaft.Verification;
 
 namespace RxRaft.Tests;
 
-/// <summary>A short run of what <c>tests/RxRaft.Verification</c> does for hours.</summary>
+/// <summary>A short run of what <c>tests/verification/RxRaft.Verification</c> does for hours.</summary>
 public sealed class TransportFuzzTests
 {
     [Fact]

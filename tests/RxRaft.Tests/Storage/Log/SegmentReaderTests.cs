@@ -2,7 +2,7 @@ using RxRaft.Verification;
 
 namespace RxRaft.Tests;
 
-/// <summary>A short run of the fuzz test in tests/RxRaft.Verification, which can run for any time.</summary>
+/// <summary>A short run of the fuzz test in tests/verification/RxRaft.Verification, which can run for any time.</summary>
 public sealed class SegmentReaderTests
 {
     [Fact]
