@@ -26,6 +26,8 @@ internal sealed class SingleNode(IHostEnvironment? host = null) : IPostConfigure
 
     public void PostConfigure(string? name, RaftOptions options)
     {
+        if (options.SingleNodeReason is not null) return;       // the local voter of a client
+
         if (OpenApiBuild.IsRunning)
         {
             DescribeInMemory(options, CreateUniqueName());

@@ -6,7 +6,7 @@ namespace RxRaft.Verification;
 internal static class CommandLine
 {
     /// <summary>Starts this program in the root of the repository.</summary>
-    public const string Run = "dotnet run -c Release --project tests/verification/RxRaft.Verification --";
+    public const string Invocation = "dotnet run -c Release --project tests/verification/RxRaft.Verification --";
 
     private static readonly Cli.RootCommand Root = new("Verifies RxRaft in ways that take too long for its tests.")
     {

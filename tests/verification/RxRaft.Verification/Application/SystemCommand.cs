@@ -63,7 +63,7 @@ internal static class SystemCommand
             {
                 hasFailed = true;
                 var details = explains ? result.Explain(failure)
-                    : $"  {failure.Detail}\n  repeat: {CommandLine.Run} system --seeds {seed}";
+                    : $"  {failure.Detail}\n  repeat: {CommandLine.Invocation} system --seeds {seed}";
                 output.WriteLine($"FAILED seed {seed}, {failure.Rule}:\n{details}");
             }
         }

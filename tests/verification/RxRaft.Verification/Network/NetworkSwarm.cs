@@ -69,7 +69,7 @@ internal sealed class NetworkSwarm(SeedRange seeds, TextWriter output)
         output.WriteLine($"""
             FAILED seed {seed}, {failure}
               plan: {scenario.Method.DeclaringType!.Name}.{scenario.Method.Name}, {plan}
-              repeat: {CommandLine.Run} network --seeds {seed} --trace
+              repeat: {CommandLine.Invocation} network --seeds {seed} --trace
             """);
     }
 }

@@ -16,7 +16,7 @@ internal static class SimulationReport
         var failure = result.Failure.IfNone(() => throw new ArgumentException($"The run of seed {result.Seed} passed", nameof(result)));
         output.WriteLine($"FAILED seed {result.Seed}, {failure.Property}: {failure.Detail.Split('\n')[0]}");
         output.WriteLine($"  {result.Description}");
-        output.WriteLine($"  {CommandLine.Run} swarm --seed {result.Seed} {arguments}");
+        output.WriteLine($"  {CommandLine.Invocation} swarm --seed {result.Seed} {arguments}");
         WriteFailureFile(output, result);
     }
 
