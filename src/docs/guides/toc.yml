@@ -1,5 +1,7 @@
 - name: Overview
   href: README.md
+- name: Existing services
+  href: existing-services.md
 - name: Hosting
   href: hosting.md
 - name: Leader work
