@@ -20,7 +20,8 @@ public static class RaftJobExtensions
     /// <param name="configure">Sets a progress timeout or a health check. Called at once.</param>
     /// <exception cref="ArgumentException">The type or an argument is invalid, or the name was already used in this process.</exception>
     /// <remarks>
-    /// It takes the place of <c>AddHostedService</c>: the host does not start if it also has the type as a hosted service. A hosted service
+    /// This call replaces <c>AddHostedService</c>. The start of the host throws an <see cref="InvalidOperationException"/> if the type is
+    /// also registered as a hosted service, or if an <see cref="IHostedService"/> is a singleton of the container. A hosted service
     /// is started when this process becomes the owner, and stopped when the ownership ends or <c>ExecuteAsync</c> throws. The token of its
     /// <c>StopAsync</c> is cancelled after <see cref="HostOptions.ShutdownTimeout"/>. It can inject <see cref="RxRaft.WorkContext"/> for
     /// its fencing token, and to report progress. This calls <c>AddWorkers</c>, which every node needs too.
@@ -41,7 +42,7 @@ public static class RaftJobExtensions
         var options = WorkOptions.Create(configure);
         return AddGroup<T>(builder, SingletonHost.ServicePrefix, name, (provider, group) =>
         {
-            if (isHosted) RequireNewInstances(typeof(T), builder.Services);
+            if (isHosted) RejectOtherRegistrations(typeof(T), builder.Services);
             return SingletonHost.ForService<T>(provider, group, options);
         });
     }
@@ -112,8 +113,8 @@ public static class RaftJobExtensions
         return builder;
     }
 
-    /// <summary>It checks before the host starts any service, so the work does not begin in every process.</summary>
-    private static void RequireNewInstances(Type type, IServiceCollection services)
+    /// <summary>Refuses a type that is also hosted, or a singleton of the container. Runs before any service has started.</summary>
+    private static void RejectOtherRegistrations(Type type, IServiceCollection services)
     {
         if (services.Any(one => one.ServiceType == typeof(IHostedService) && FindImplementation(one) == type))
             throw SingletonHost.CreateHostedFailure(type);

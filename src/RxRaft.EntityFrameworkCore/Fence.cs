@@ -47,7 +47,7 @@ public sealed class Fence
         }
     } = TimeSpan.FromSeconds(5);
 
-    /// <summary>The isolation level of a write; by default that of the provider. The fence holds at every level.</summary>
+    /// <summary>The isolation level of a write; by default that of the provider.</summary>
     public IsolationLevel IsolationLevel { get; init; } = IsolationLevel.Unspecified;
 
     /// <summary>Stores the token, so that no earlier holder can write any more. Call this before the first read.</summary>
@@ -70,7 +70,9 @@ public sealed class Fence
     /// the context until its change tracker is cleared. A cancellation is ignored once the commit has begun.
     /// </remarks>
     /// <exception cref="FencedException">A holder with a higher token has claimed the fence.</exception>
-    /// <exception cref="CommitOutcomeUnknownException">The write may be in the database. After other exceptions, it is not.</exception>
+    /// <exception cref="CommitOutcomeUnknownException">
+    /// The write may be in the database. After other exceptions it is not, unless the work has committed the transaction itself.
+    /// </exception>
     /// <exception cref="InvalidOperationException">
     /// The fence was not claimed, its table is missing, the context is in a transaction, an earlier write of the context has failed, or
     /// the connection was lost.
@@ -120,7 +122,7 @@ public sealed class Fence
     private async Task<T> WriteAsync<T>(DbContext db, Func<CancellationToken, Task<T>> work, CancellationToken cancellationToken)
     {
         var table = GetTable(db);
-        StaleTracker.ThrowIfMarked(db);
+        FailedWriteMarker.ThrowIfMarked(db);
 
         // A strategy with retries allows a transaction only within its own operation. But the strategy must not see a failure of the
         // work: a second run would find the change tracker as the first has left it, and write nothing, or twice.
@@ -161,7 +163,7 @@ public sealed class Fence
             throw new InvalidOperationException(
                 $"The fence '{Name}' was not claimed with the token {Token}. Call {nameof(ClaimAsync)} before the first read.");
 
-        StaleTracker.Mark(db);
+        FailedWriteMarker.Mark(db);
         throw CreateFencedError();
     }
 
@@ -176,7 +178,7 @@ public sealed class Fence
         }
         catch
         {
-            StaleTracker.Mark(db);
+            FailedWriteMarker.Mark(db);
             throw;
         }
         finally

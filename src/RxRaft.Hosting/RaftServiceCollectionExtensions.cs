@@ -89,8 +89,8 @@ public static class RaftServiceCollectionExtensions
     /// first injected, and logs its connections. The host starts without the cluster, but not with an option that is wrong or unknown.
     /// <para>
     /// In the environment Development, a client without <see cref="RaftClientOptions.Addresses"/> gets a voter in its own process, in
-    /// memory, and logs a warning. That voter runs the client's state machine and parts, but no outbox. In any other environment,
-    /// missing addresses are an error.
+    /// memory, and logs a warning. That voter runs the client's state machine and parts, but no outbox. After <c>UseInMemoryRaft</c>,
+    /// and while a build writes OpenAPI documents, a client gets such a voter even with addresses. Otherwise, addresses are required.
     /// </para>
     /// </remarks>
     public static RaftClusterBuilder AddRaftClient<TState, TCommand, TResult>(

@@ -7,7 +7,7 @@ using Workers;
 
 namespace RxRaft.DistributedLock;
 
-/// <summary>The fence of the workers' sample in a real database, with real processes that a signal pauses.</summary>
+/// <summary>The workers' sample with its fences in a real database, with real processes that a signal pauses.</summary>
 [Trait(Category.Name, Category.Postgres)]
 public sealed class PostgresTests : IAsyncLifetime
 {

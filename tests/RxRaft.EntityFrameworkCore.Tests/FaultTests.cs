@@ -5,12 +5,12 @@ using Xunit.Abstractions;
 namespace RxRaft.EntityFrameworkCore;
 
 /// <summary>A holder is paused or cut off in the middle of a write to PostgreSQL.</summary>
-/// <remarks>On a busy computer, the short idle timeout can also end a write before the planned fault. Such a trial is repeated.</remarks>
+/// <remarks>On a busy computer, the short idle timeout can also end a write before the planned fault. Such a attempt is repeated.</remarks>
 [Collection(Category.Postgres), Trait(Category.Name, Category.Postgres)]
 public sealed class FaultTests(PostgresFixture postgres, ITestOutputHelper output) : IAsyncLifetime
 {
     private const string Database = "faults";
-    private const int MaxTrials = 200;
+    private const int MaxAttempts = 200;
 
     private static readonly TimeSpan Short = TimeSpan.FromMilliseconds(150), Long = TimeSpan.FromMinutes(5);
 
@@ -52,9 +52,9 @@ public sealed class FaultTests(PostgresFixture postgres, ITestOutputHelper outpu
     {
         using var proxy = new FaultProxy(GetPort(route));
         var results = new List<string>();
-        for (var trials = 0; ; trials++)
+        for (var attempts = 0; ; attempts++)
         {
-            Assert.True(trials < MaxTrials, "The write does not succeed without a fault");
+            Assert.True(attempts < MaxAttempts, "The write does not succeed without a fault");
             var fence = CreateFence(fault == Fault.PauseAndTakeover ? Short : Long);
             await using var db = Connect(proxy.Port, retries, new() { BeforeSave = TryAuditAsync });
             await fence.ClaimAsync(db);
@@ -67,7 +67,7 @@ public sealed class FaultTests(PostgresFixture postgres, ITestOutputHelper outpu
             breakpoint.Resume();
             var failure = await writing;
 
-            var rows = await AssertResultIsTrueAsync(fence, failure, seen);
+            var rows = await AssertResultMatchesDatabaseAsync(fence, failure, seen);
             if (isReached) results.Add($"{failure?.GetType().Name ?? "success"}, {rows} rows");
             else if (failure is null) break;
         }
@@ -86,7 +86,7 @@ public sealed class FaultTests(PostgresFixture postgres, ITestOutputHelper outpu
     {
         int? seen = null;
         Exception? failure = null;
-        for (var trials = 0; seen is null && trials < MaxTrials; trials++)
+        for (var attempts = 0; seen is null && attempts < MaxAttempts; attempts++)
         {
             var fence = CreateFence(Short);
             await using var db = Connect(GetPort(route), retries, new() { BeforeSave = PauseAndAuditAsync }, ";Keepalive=1");
@@ -94,7 +94,7 @@ public sealed class FaultTests(PostgresFixture postgres, ITestOutputHelper outpu
 
             failure = await Record.ExceptionAsync(() => WriteAsync(fence, db, write, retries, between: PauseAndAuditAsync));
 
-            await AssertResultIsTrueAsync(fence, failure, seen);
+            await AssertResultMatchesDatabaseAsync(fence, failure, seen);
 
             async Task PauseAndAuditAsync(DbContext paused)
             {
@@ -170,7 +170,7 @@ public sealed class FaultTests(PostgresFixture postgres, ITestOutputHelper outpu
     }
 
     /// <summary>Compares the database with the result of a write, and with what a new holder has seen. Returns the rows.</summary>
-    private async Task<int> AssertResultIsTrueAsync(Fence fence, Exception? failure, int? seen)
+    private async Task<int> AssertResultMatchesDatabaseAsync(Fence fence, Exception? failure, int? seen)
     {
         var rows = await TakeOverAsync(fence);
         int[] allowed = failure switch { null => [2], CommitOutcomeUnknownException => [0, 2], _ => [0] };

@@ -6,7 +6,7 @@ using System.Threading.Tasks;
 
 namespace RxRaft.Hosting;
 
-/// <summary>The client that <c>AddRaft</c> provides. A request starts its node if necessary; a stream waits for that.</summary>
+/// <summary>The client that <c>AddRaft</c> provides. Commands and reads start its node; observations wait for the start.</summary>
 /// <remarks>The node itself cannot be injected into a hosted service, because the host creates them all before it starts one.</remarks>
 internal sealed class HostedNodeClient<TState, TCommand, TResult>(
     RaftHost host, RaftOptions options, RaftPart<TState, TCommand, TResult>? part = null)

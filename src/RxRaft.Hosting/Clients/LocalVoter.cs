@@ -13,7 +13,7 @@ internal static class LocalVoter
     /// <summary>Adds the voter with its parts to services of its own. Also gets the services of the application.</summary>
     public delegate void Setup(IServiceCollection voter, Action<RaftOptions> configure, IServiceProvider application);
 
-    /// <summary>Says why the client gets one; null if it needs a cluster.</summary>
+    /// <summary>Returns the reason for a local voter; null if the client needs a cluster.</summary>
     public static string? FindReason(RaftClientOptions options, IHostEnvironment? host) =>
         OpenApiBuild.IsRunning ? OpenApiBuild.Reason
         : options.UsesLocalVoter ? "UseInMemoryRaft was called"
@@ -64,7 +64,7 @@ internal sealed class LocalVoter<TState, TCommand, TResult>(LocalVoter.Setup set
 
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 
-    /// <summary>Real nodes list their queries in <c>ServeClients</c>. This one learns each from the client's first call.</summary>
+    /// <summary>Real nodes list their queries in <c>ServeClients</c>. A local voter adds each at its first use.</summary>
     private void Offer(RaftNode node, RaftQuery query)
     {
         lock (gate)

@@ -74,7 +74,7 @@ internal sealed class RaftHost(
     public TimeSpan DrainTimeout => options.Value.LeadershipTransferTimeout;
 
     private RunningNode StartedNode => Running ?? throw new InvalidOperationException(
-        "The Raft node has not started. It starts with its host, before StartAsync of all hosted services. Code that "
+        "The Raft node has not started. It starts with its host, normally before StartAsync of all hosted services. Code that "
         + $"runs earlier, such as the constructor of a hosted service, can inject IRaftClient<...>, or IObservable<{nameof(RaftNode)}> or "
         + $"IObservable<{nameof(RaftNode)}<...>>, which emits the node once it has started");
 

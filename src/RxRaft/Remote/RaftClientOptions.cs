@@ -9,13 +9,14 @@ public sealed record RaftClientOptions
 {
     internal const string NoAddresses = $"{nameof(Addresses)} is empty: give host:port of at least one node";
 
-    /// <summary>The name of the cluster. Required.</summary>
+    /// <summary>The name of the cluster. Required, unless the client gets a local voter.</summary>
     public string Cluster { get; set; } = "";
 
     /// <summary>
     /// Addresses of nodes, as host:port: those that the nodes use among themselves, or relays to them. One running node is enough,
     /// because the client learns the others from it. Names are resolved again for new connections, and all their addresses are tried.
     /// The client keeps to the cluster that most of them lead to at its start. It waits up to 1 s for a majority of them.
+    /// If there are none in the environment Development, <c>AddRaftClient</c> starts a local voter.
     /// </summary>
     public IList<string> Addresses { get; set; } = [];
 

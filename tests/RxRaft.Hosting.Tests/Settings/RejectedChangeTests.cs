@@ -218,6 +218,19 @@ public sealed class RejectedChangeTests : IDisposable
         Assert.Empty(GetReports());
     }
 
+    [Fact]
+    public void Options_that_have_become_invalid_before_their_first_use_throw_as_without_RxRaft()
+    {
+        var web = AddClient("web");
+        cluster.Set(MaxItems, "20");
+
+        largestCount = 15;
+        cluster.Set("Colour", "green");
+
+        Assert.Throws<OptionsValidationException>(() => cluster.Read<OrderLimits>(web));
+        Assert.Equal(HealthStatus.Degraded, cluster.GetHealth(web).Status);
+    }
+
     /// <summary>Its setup fails before it has read any key.</summary>
     private SimulatedClient AddClient(string name, TimeSpan? startTimeout = null) =>
         cluster.AddClient(name, startTimeout: startTimeout, register: (services, _) => services.AddOptions<OrderLimits>()

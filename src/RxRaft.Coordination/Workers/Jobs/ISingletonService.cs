@@ -5,8 +5,8 @@ namespace RxRaft.Hosting;
 
 /// <summary>A service that runs in one process at a time. Add it with <c>AddSingletonService</c>.</summary>
 /// <remarks>
-/// A hosted service does not need this interface. If it has both, <see cref="ExecuteAsync"/> takes the place of its <c>StartAsync</c>, and
-/// the run lasts until its <c>StopAsync</c>.
+/// A hosted service does not need this interface. If a class has both interfaces, <see cref="ExecuteAsync"/> is called instead of
+/// <c>StartAsync</c>. The run then lasts until the ownership ends or the service throws, and ends with <c>StopAsync</c>.
 /// </remarks>
 public interface ISingletonService
 {

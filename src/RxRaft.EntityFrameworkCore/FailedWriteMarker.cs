@@ -4,11 +4,11 @@ namespace RxRaft.EntityFrameworkCore;
 
 /// <summary>Remembers that a change tracker no longer agrees with the database, because a write has failed.</summary>
 /// <remarks>
-/// After a rollback, the tracker takes lost changes for saved, so a second save would succeed without writing. After a refusal, the
+/// After a rollback, the tracker treats lost changes as saved, so a second save would succeed without writing. After a refusal, the
 /// tracker keeps changes that a later token would write. The mark is an unchanged entity, which is never saved. So the mark ends exactly
 /// when the stale entities do: with <c>ChangeTracker.Clear()</c>, or with the return of the context to its pool.
 /// </remarks>
-internal static class StaleTracker
+internal static class FailedWriteMarker
 {
     /// <summary>No fence has an empty name.</summary>
     private const string Key = "";
