@@ -13,8 +13,18 @@ internal static class FailedWriteMarker
     /// <summary>No fence has an empty name.</summary>
     private const string Key = "";
 
-    public static void Mark(DbContext db) =>
-        GetRows(db).Attach(new() { [FenceTable.NameProperty] = Key, [FenceTable.TokenProperty] = 0L });
+    public static void Mark(DbContext db)
+    {
+        try
+        {
+            GetRows(db).Attach(new() { [FenceTable.NameProperty] = Key, [FenceTable.TokenProperty] = 0L });
+        }
+        catch (Exception)
+        {
+            // A handler of ChangeTracker.Tracked may expect only the application's entities. The mark is set by then, and the caller
+            // must get the failure of the write.
+        }
+    }
 
     public static void ThrowIfMarked(DbContext db)
     {

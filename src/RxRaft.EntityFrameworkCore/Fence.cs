@@ -202,5 +202,7 @@ public sealed class Fence
         return table;
     }
 
-    private FencedException CreateFencedError() => new($"'{Name}' has a newer holder than the one with the token {Token}.");
+    private FencedException CreateFencedError() => new(
+        $"'{Name}' has a newer holder than the one with the token {Token}. If this repeats for the current owner, another cluster has " +
+        "used this database, such as the local voter of a developer: stop that process, and delete this row from the table of fences.");
 }

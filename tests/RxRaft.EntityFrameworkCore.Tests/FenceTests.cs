@@ -234,6 +234,18 @@ public abstract class FenceTests
     }
 
     [Fact]
+    public async Task Handler_that_expects_only_own_entities_hides_no_failure()
+    {
+        await using var db = await ClaimAsync();
+        db.ChangeTracker.Tracked += (_, tracked) => _ = (Invoice)tracked.Entry.Entity;
+        db.Invoices.Add(new());
+        await Successor.ClaimAsync(db);
+
+        await Assert.ThrowsAsync<FencedException>(() => Holder.SaveChangesAsync(db));
+        await AssertRefusedAsync("ChangeTracker.Clear()", () => Successor.SaveChangesAsync(db));
+    }
+
+    [Fact]
     public async Task Pooled_context_keeps_nothing_of_a_failed_write()
     {
         await using var creator = await ClaimAsync();

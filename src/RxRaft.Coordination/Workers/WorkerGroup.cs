@@ -137,7 +137,7 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
     /// <summary>Begins to leave the group, as <see cref="DisposeAsync"/> does, but does not wait.</summary>
     public void Dispose() => workers.Runner.Leave(Self.Id);
 
-    /// <remarks>The host calls this twice, one call after the other.</remarks>
+    /// <remarks>The host calls this several times, one call after the other.</remarks>
     internal Task LeaveForShutdownAsync()
     {
         return shutdown ??= LeaveAsync();

@@ -75,6 +75,7 @@ internal sealed class WorkerRunner
 
     private IObservable<WorkerInput> Perform(WorkerEffect effect) => effect switch
     {
+        WorkerEffect.HoldLease when OpenApiBuild.IsRunning => Effects<WorkerInput>.None,      // without a lease, no work runs
         WorkerEffect.HoldLease(var epoch) => HoldLease(epoch).TakeUntil(EndOf(epoch)).Catch<WorkerInput, Exception>(End),
         WorkerEffect.Observe(var epoch, var id) => Observe(epoch, id, lease!).TakeUntil(EndOf(epoch)).Catch<WorkerInput, Exception>(End),
         WorkerEffect.WatchHealth(var member, var check) => WatchHealth(member, check),

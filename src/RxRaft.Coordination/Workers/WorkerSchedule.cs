@@ -43,6 +43,9 @@ internal sealed record WorkerSchedule : IReducer<WorkerSchedule, WorkerInput, Wo
     private WorkerNotice? LastNotice { get; init; }
 
     /// <summary>The end of the backoff after a lease or a report that has failed.</summary>
+    /// <summary>Whether no lease has failed or ended so far. A first request that is still under way is no problem.</summary>
+    private bool IsStarting => Epoch == 1;
+
     private MonotonicTime RetryAt { get; init; } = MonotonicTime.Never;
 
     /// <summary>When the members that were refused try again.</summary>
@@ -67,8 +70,8 @@ internal sealed record WorkerSchedule : IReducer<WorkerSchedule, WorkerInput, Wo
     public IEnumerable<string> FindProblems() =>
         from member in Members.Values
         where !member.HasLeft
-        let obstacle = Obstacle?.Problem ?? "the cluster has not answered yet"
-        let problem = member.FindProblem() ?? (member.HasJoined ? null : $"this process has not joined: {obstacle}")
+        let obstacle = Obstacle?.Problem ?? (IsStarting ? null : "the cluster has not answered yet")
+        let problem = member.FindProblem() ?? (member.HasJoined || obstacle is null ? null : $"this process has not joined: {obstacle}")
         where problem is not null
         select $"In the group '{member.Key.Group}', {problem}";
 

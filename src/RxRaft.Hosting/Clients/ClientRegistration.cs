@@ -46,7 +46,7 @@ internal static class ClientRegistration
             new RegisteredClient(provider.GetRequiredService<RaftClient<TState, TCommand, TResult>>().Sender));
         services.AddSingleton(provider => new LocalVoter<TState, TCommand, TResult>(addLocalVoter, provider));
         services.AddOptions<RaftClientOptions>(name).Configure(configure).ValidateOnStart();
-        var subject = stateMachine is NoStateMachine ? "parts" : stateMachine.GetType().Name;
+        var subject = stateMachine is NoStateMachine ? "Raft client" : $"Raft client of {stateMachine.GetType().Name}";
         services.AddSingleton<IValidateOptions<RaftClientOptions>>(provider =>
             new Validator(name, subject, provider.GetService<IHostEnvironment>()));
 
@@ -63,10 +63,11 @@ internal static class ClientRegistration
         }
     }
 
-    private sealed class Validator(string optionsName, string stateMachine, IHostEnvironment? host) : IValidateOptions<RaftClientOptions>
+    private sealed class Validator(string optionsName, string subject, IHostEnvironment? host) : IValidateOptions<RaftClientOptions>
     {
         private const string LocalVoterHint =
-            ". A client runs without a cluster only in the environment Development, or in a test after UseInMemoryRaft";
+            ". For a section named Raft, the keys are Raft:Cluster and Raft:Addresses:0. "
+            + "A client runs without a cluster only in the environment Development, or in a test after UseInMemoryRaft";
 
         public ValidateOptionsResult Validate(string? name, RaftClientOptions options)
         {
@@ -78,7 +79,7 @@ internal static class ClientRegistration
         }
 
         private string Describe(string problem) =>
-            $"Raft client of {stateMachine}: {problem}{(problem == RaftClientOptions.NoAddresses ? LocalVoterHint : "")}";
+            $"{subject}: {problem}{(problem == RaftClientOptions.NoAddresses ? LocalVoterHint : "")}";
     }
 }
 

@@ -115,7 +115,8 @@ internal static class SettingsCommands
 
         var reports = rejected.Rejections.Select(report => $"'{report.Key}' is invalid for {report.Options} at {report.Process}");
         throw new ToolException(ExitCode.Degraded, "The change is stored, but some processes reject it and keep their values: "
-            + $"{Output.ToOneLine(string.Join("; ", reports))}. Correct the value, or run: rxraft settings undo {rejected.Revision}");
+            + $"{Output.ToOneLine(string.Join("; ", reports))}. The log of that process says why. "
+            + $"Correct the value, or run: rxraft settings undo {rejected.Revision}");
 
         bool IsChanged(Change change) => keys.Any(key => IsInSection(change.Key, key));
     }

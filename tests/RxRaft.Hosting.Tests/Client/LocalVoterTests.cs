@@ -3,6 +3,7 @@ using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -27,6 +28,15 @@ public sealed class LocalVoterTests
         var warning = Assert.Single(host.Services.GetFakeLogCollector().GetSnapshot(), log => log.Level >= LogLevel.Warning);
         Assert.StartsWith("The Raft client has no Addresses, and the environment is Development", warning.Message);
         Assert.EndsWith("It shares no lock, work or state with any other process", warning.Message);
+    }
+
+    [Fact]
+    public async Task Application_is_healthy_as_soon_as_it_has_started()
+    {
+        using var host = Create(Environments.Development, AddSingleton);
+        await host.StartAsync().WaitAsync(MaxWait);
+
+        Assert.Equal(HealthStatus.Healthy, (await Get<HealthCheckService>(host).CheckHealthAsync()).Status);
     }
 
     /// <remarks>The database of a developer outlives the voter, and its fences reject lower tokens.</remarks>

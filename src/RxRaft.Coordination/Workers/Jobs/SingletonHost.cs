@@ -12,7 +12,12 @@ internal sealed class SingletonHost(IServiceProvider services, string group, Wor
 {
     public const string ServicePrefix = "service:";
 
+    private WorkerGroup? member;
+
     private Action OnStarted { get; init; } = () => { };
+
+    /// <summary>Whether the services that were added earlier stop only after this one, as they did when the host ran it.</summary>
+    private bool KeepsStopOrder { get; init; }
 
     /// <inheritdoc cref="WorkerGroup.FinishWork"/>
     private Func<Task> FinishWork { get; init; } = () => Task.CompletedTask;
@@ -25,14 +30,15 @@ internal sealed class SingletonHost(IServiceProvider services, string group, Wor
         return new(services, group, options, new(RunAsync, OnEnded: _ => { }, ReportsProgress: options.ProgressTimeout is not null))
         {
             OnStarted = RequireNotHosted,
+            KeepsStopOrder = typeof(T).IsAssignableTo(typeof(IHostedService)),
         };
 
         Task RunAsync(OwnedPartition _, Func<bool> isHeld, WorkContext context, CancellationToken stop) => workers.RunAsync(
-            new(group), options, context, () => scopes.RunAsync<T>(service => ExecuteAsync(service, context.FencingToken, stop), context));
+            new(group), options, context, () => scopes.RunAsync<T>(service => ExecuteAsync(service, isHeld, context, stop), context));
 
-        Task ExecuteAsync(T service, long fencingToken, CancellationToken stop) => service is IHostedService hosted
-            ? new HostedServiceRun(hosted, stopTimeout, time).RunAsync(fencingToken, stop)
-            : ((ISingletonService)service).ExecuteAsync(fencingToken, stop);
+        Task ExecuteAsync(T service, Func<bool> isHeld, WorkContext context, CancellationToken stop) => service is IHostedService hosted
+            ? new HostedServiceRun(hosted, context, isHeld, stopTimeout, time).RunAsync(stop)
+            : ((ISingletonService)service).ExecuteAsync(context.FencingToken, stop);
 
         // A factory of hosted services need not declare what it creates, so the registrations do not show all.
         void RequireNotHosted()
@@ -71,11 +77,9 @@ internal sealed class SingletonHost(IServiceProvider services, string group, Wor
         var workers = services.GetRequiredService<RaftWorkers>();
         workers.Services.Work.Expect(group);
         OnStarted();
-        if (OpenApiBuild.IsRunning) return Task.CompletedTask;
-
         services.GetRequiredService<IHostApplicationLifetime>().ApplicationStarted.Register(() =>
         {
-            var member = workers.Join(group, partitions: 1, configure: own => own.HealthCheck = options.HealthCheck);
+            member = workers.Join(group, partitions: 1, configure: own => own.HealthCheck = options.HealthCheck);
             member.FinishWork = FinishWork;
             member.Add(work);
         });
@@ -83,7 +87,11 @@ internal sealed class SingletonHost(IServiceProvider services, string group, Wor
     }
 
     /// <remarks>The workers leave all their groups by themselves.</remarks>
-    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    public async Task StopAsync(CancellationToken cancellationToken)
+    {
+        if (KeepsStopOrder && member is not null)
+            await member.LeaveForShutdownAsync().WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
 
     private static TimeSpan GetShutdownTimeout(IServiceProvider services)
     {

@@ -87,6 +87,31 @@ public sealed class HostedSingletonTests : IDisposable
     }
 
     [Fact]
+    public void Failed_start_is_reported_although_StopAsync_never_returns()
+    {
+        brokenStep = "start";
+
+        Add("a", nameof(Drainer));
+        fleet.Advance(60);
+
+        Assert.NotEqual("", fleet.Alarm);
+        Assert.Equal(["start", "stop"], events);
+    }
+
+    [Theory]
+    [InlineData(false, "start stop drained bus"), InlineData(true, "start stop")]
+    public void Service_drains_before_earlier_services_stop_but_not_without_its_lease(bool losesLease, string expected)
+    {
+        var only = Add("a", nameof(Drainer));
+
+        if (losesLease) fleet.Cluster.Isolate(only);
+        else fleet.Cluster.Stop(only);
+        fleet.Advance(20);
+
+        Assert.Equal(expected, string.Join(' ', events));
+    }
+
+    [Fact]
     public void Work_that_outlasts_its_StopAsync_is_not_started_again()
     {
         Add("a", nameof(Deaf), work => work.ProgressTimeout = 5 * Second);
@@ -156,13 +181,15 @@ public sealed class HostedSingletonTests : IDisposable
     {
         var client = fleet.Cluster.AddClient(name, services =>
         {
-            var raft = services.AddSingleton(new Replica(this, name)).AddRaftClient(_ => { });
+            var raft = services.AddSingleton(new Replica(this, name)).AddRaftClient(_ => { }).AddWorkers();
+            if (kind == nameof(Drainer)) services.AddHostedService<Bus>();
             _ = kind switch
             {
                 nameof(Poller) => raft.AddSingletonService<Poller>("orders", configure),
                 nameof(Ticker) => raft.AddSingletonService<Ticker>("orders", configure),
                 nameof(Subscriber) => raft.AddSingletonService<Subscriber>("orders", configure),
                 nameof(Adapter) => raft.AddSingletonService<Adapter>("orders", configure),
+                nameof(Drainer) => raft.AddSingletonService<Drainer>("orders", configure),
                 nameof(Phases) => raft.AddSingletonService<Phases>("orders", configure),
                 _ => raft.AddSingletonService<Deaf>("orders", configure),
             };
@@ -258,6 +285,40 @@ public sealed class HostedSingletonTests : IDisposable
             await Task.Delay(100 * Second, time, CancellationToken.None);
             await replica.Record("end");
         }
+    }
+
+    /// <summary>Finishes its queue in <c>StopAsync</c>, before it lets the base class cancel the work.</summary>
+    private sealed class Drainer(Replica replica, TimeProvider time) : BackgroundService
+    {
+        private readonly TaskCompletionSource closed = new(), never = new();
+
+        public override async Task StartAsync(CancellationToken cancellationToken)
+        {
+            await replica.Record("start");
+            await base.StartAsync(cancellationToken);
+        }
+
+        public override async Task StopAsync(CancellationToken cancellationToken)
+        {
+            await replica.Record("stop");
+            closed.SetResult();
+            await (ExecuteTask ?? never.Task);
+            await base.StopAsync(cancellationToken);
+        }
+
+        protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+        {
+            await closed.Task;
+            await Task.Delay(3 * Second, time, stoppingToken);
+            await replica.Record("drained");
+        }
+    }
+
+    private sealed class Bus(Replica replica) : IHostedService
+    {
+        public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) => replica.Record("bus");
     }
 
     private sealed class Phases(Replica replica) : IHostedLifecycleService
