@@ -289,9 +289,10 @@ internal sealed class SettingsLoader(
     {
         foreach (var group in next.Rejected)
         {
-            var report = new SettingsRejection(process.Name, group.Problem!.Options, group.Problem.Key, group.Problem.Cause);
+            var problem = group.Problem!;
+            var report = new SettingsRejection(process.Name, ForeignNames.Clean(problem.Options), problem.Key, problem.Cause);
             var changes = latest.History.Where(change => group.Revisions.Contains(change.Number));
-            if (changes.Any(change => SettingsStateMachine.TakesReport(change, report.Cause)))
+            if (changes.Any(change => SettingsStateMachine.TakesReport(change, report)))
                 calls.Report(new SettingsCommand.Reject(group.Revisions, report));
         }
 

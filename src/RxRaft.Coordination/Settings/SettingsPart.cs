@@ -50,7 +50,8 @@ internal static class SettingsPart
         {
             SettingsCommand.Change change => change with { Author = Prefix(change.Author) },
             SettingsCommand.Undo undo => undo with { Author = Prefix(undo.Author) },
-            SettingsCommand.Reject reject => reject with { Report = reject.Report with { Process = Prefix(reject.Report.Process) } },
+            SettingsCommand.Reject reject =>
+                reject with { Report = reject.Report with { Process = Prefix(reject.Report.Process), Client = client.Name } },
             SettingsCommand.Withdraw withdraw => withdraw with { Process = Prefix(withdraw.Process) },
             _ => throw Unreachable.Case(command),
         };

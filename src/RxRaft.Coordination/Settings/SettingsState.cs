@@ -66,8 +66,8 @@ internal sealed record SettingsRevision(long Number, DateTimeOffset Date, string
     /// <summary>For each cause, the first process that has reported that it does not use the change.</summary>
     public ImmutableList<SettingsRejection> Rejections { get; init; } = [];
 
-    /// <summary>Also counts the reports that were withdrawn.</summary>
-    public int ReportCount { get; init; }
+    /// <summary>The client of each report, also of those that were withdrawn.</summary>
+    public ImmutableList<string> Reporters { get; init; } = [];
 
     public bool HasReport(ulong cause) => Rejections.Exists(report => report.Cause == cause);
 
@@ -78,7 +78,8 @@ internal sealed record SettingsRevision(long Number, DateTimeOffset Date, string
 /// <summary>The report of a process whose options reject a change.</summary>
 /// <param name="Key">The setting that has most likely made them invalid.</param>
 /// <param name="Cause">See <see cref="InvalidOptions.Cause"/>.</param>
-internal sealed record SettingsRejection(string Process, string Options, string Key, ulong Cause);
+/// <param name="Client">The name in the certificate of a remote client; otherwise empty.</param>
+internal sealed record SettingsRejection(string Process, string Options, string Key, ulong Cause, string Client = "");
 
 /// <summary>A change as operators see it.</summary>
 /// <param name="Rejections">Empty once the change is corrected.</param>

@@ -20,6 +20,9 @@ internal sealed class SettingsStateMachine()
     /// <summary>A client that may only read can report and withdraw. This limits how much it can write to the log that way.</summary>
     private const int MaxReportsPerChange = 30;
 
+    /// <summary>What one client name can take of the two limits above. The rest stays for the true reports of the others.</summary>
+    private const int MaxRejectionsPerClient = 2, MaxReportsPerClient = 20;
+
     /// <summary>What the JSON of a key in the history needs beyond its text, in escaped characters.</summary>
     private const int OverheadPerKey = 5;
 
@@ -28,8 +31,15 @@ internal sealed class SettingsStateMachine()
     public override SettingsState InitialState => SettingsState.Empty;
 
     /// <summary>Whether a report would be recorded for a change.</summary>
-    public static bool TakesReport(SettingsRevision change, ulong cause) =>
-        !change.HasReport(cause) && change.Rejections.Count < MaxRejectionsPerChange && change.ReportCount < MaxReportsPerChange;
+    public static bool TakesReport(SettingsRevision change, SettingsRejection report)
+    {
+        if (change.Rejections.Exists(known => (known.Cause, known.Options) == (report.Cause, report.Options))) return false;
+        if (change.Rejections.Count >= MaxRejectionsPerChange || change.Reporters.Count >= MaxReportsPerChange) return false;
+
+        return report.Client is ""
+            || (change.Rejections.Count(known => known.Client == report.Client) < MaxRejectionsPerClient
+                && change.Reporters.Count(client => client == report.Client) < MaxReportsPerClient);
+    }
 
     public override (SettingsState State, SettingsResult Result) Apply(SettingsState state, SettingsCommand command, ApplyContext context)
     {
@@ -144,12 +154,13 @@ internal sealed class SettingsStateMachine()
 
     private static (SettingsState, SettingsResult) Reject(SettingsState state, SettingsCommand.Reject reject)
     {
-        var (process, options, key, cause) = reject.Report;
+        var (process, options, key, cause, client) = reject.Report;
         if (SettingsKeys.FindProblem(new(key, Value: null)) is { } problem) return (state, new(SettingsOutcome.Invalid, problem));
 
-        var report = new SettingsRejection(ForeignNames.Clean(process), ForeignNames.Clean(options), key, cause);
-        return Update(state, reject.Revisions, change => TakesReport(change, cause)
-            ? change with { Rejections = change.Rejections.Add(report), ReportCount = change.ReportCount + 1 }
+        var report = new SettingsRejection(
+            ForeignNames.Clean(process), ForeignNames.Clean(options), key, cause, ForeignNames.Clean(client));
+        return Update(state, reject.Revisions, change => TakesReport(change, report)
+            ? change with { Rejections = change.Rejections.Add(report), Reporters = change.Reporters.Add(report.Client) }
             : change);
     }
 

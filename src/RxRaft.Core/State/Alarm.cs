@@ -180,7 +180,7 @@ public sealed record AlarmKind(string Name)
     /// <summary>Within the last minute, the node has refused a remote client because the named limit was reached.</summary>
     /// <remarks>
     /// Correct the client that the message names, if it leaks clients or subscriptions. Otherwise raise the limit. Each other client name
-    /// can still have a tenth of the connections, observers and subscribers.
+    /// can still have a tenth of the connections, observers, subscribers and waiting requests.
     /// </remarks>
     public static readonly AlarmKind ClientLimitReached = new(nameof(ClientLimitReached));
 

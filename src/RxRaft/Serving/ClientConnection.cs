@@ -23,20 +23,26 @@ internal sealed class ClientConnection : IDisposable
     private readonly ReducerRunner<Credits, CreditInput, CreditEffect> credits;
     private readonly MessageLane<QueuedReply> replies, commandReplies, readReplies, renewalReplies;
     private readonly ClientSubscriptions subscriptions;
+    private readonly WaitingRequests unanswered;
     private readonly CancellationDisposable ended = new();
     private readonly SingleAssignmentDisposable statusChanges = new();
-    private (Request Request, int Cost)? waitingRequest;
+    private (Request Request, int FrameBytes)? waitingRequest;
     private List<(ReplyTarget Target, Query Query)> arrivedReads = [];
     private RequestScope scopeOfReads;
     private bool hasQueuedCommands;
+
+    /// <summary>Why the requests that have just arrived are refused. It is described and reported once for all of them.</summary>
+    private string? refusal;
 
     // The writers of the lanes use these, too.
     private int creditsInUse;
     private bool awaitsCredits, isStatusQueued;
 
     private ClientConnection(
-        Connection connection, ClientVersion client, ClientAccess access, IRequestHandler handler, TcpTransportOptions options)
+        Connection connection, ClientVersion client, ClientAccess access, IRequestHandler handler, TcpTransportOptions options,
+        SharedLimit requests)
     {
+        unanswered = new(requests, access.Share.Owner);
         (this.connection, this.client, this.access, this.handler, this.options) = (connection, client, access, handler, options);
         credits = new(Loop, Credits.Start(options.FrameTimeout, Loop.Time), () => new CreditInput.Tick(connection.Traffic), Execute);
         replies = CreateLane(lane => Loop.Schedule(lane.Execute));
@@ -49,9 +55,10 @@ internal sealed class ClientConnection : IDisposable
     private IEventLoop Loop => connection.Loop;
 
     /// <summary>Serves a client until its connection or the node ends. Call it on the loop of the connection.</summary>
+    /// <param name="requests">See <see cref="WaitingRequests"/>.</param>
     public static void Serve(
-        Connection connection, ClientVersion client, ClientAccess access, IRequestHandler handler, TcpTransportOptions options) =>
-        new ClientConnection(connection, client, access, handler, options).Start();
+        Connection connection, ClientVersion client, ClientAccess access, IRequestHandler handler, TcpTransportOptions options,
+        SharedLimit requests) => new ClientConnection(connection, client, access, handler, options, requests).Start();
 
     public void Dispose()
     {
@@ -59,6 +66,7 @@ internal sealed class ClientConnection : IDisposable
         statusChanges.Dispose();
         subscriptions.Dispose();
         ended.Dispose();
+        unanswered.Dispose();
     }
 
     private static bool IsLackOfRoom(RejectionCause cause) =>
@@ -88,11 +96,14 @@ internal sealed class ClientConnection : IDisposable
         credits.Step(new CreditInput.BytesRead(connection.BatchesSent));
         try
         {
-            while ((waitingRequest ??= TakeRequest()) is var (request, cost) && Credits.Fits(cost, Volatile.Read(ref creditsInUse)))
+            while ((waitingRequest ??= TakeRequest()) is var (request, bytes))
             {
+                var cost = Credits.GetCost(bytes);
+                if (!Credits.Fits(cost, Volatile.Read(ref creditsInUse))) break;
+
                 waitingRequest = null;
                 Interlocked.Add(ref creditsInUse, cost);
-                Accept(request, cost);
+                Accept(request, cost, bytes);
             }
         }
         finally
@@ -100,7 +111,9 @@ internal sealed class ClientConnection : IDisposable
             StartRequests();        // also before a malformed frame, or its commands would wait for those of another client
         }
 
-        if (waitingRequest is { } waiting) WaitForCredits(waiting.Cost);
+        if (refusal is not null) access.OnLimitReached(refusal);
+        refusal = null;
+        if (waitingRequest is { } waiting) WaitForCredits(Credits.GetCost(waiting.FrameBytes));
         else connection.ReadMore();
     }
 
@@ -114,15 +127,23 @@ internal sealed class ClientConnection : IDisposable
             var request = Handshake.Parse(Request.Parser, frame.Message);
             if (request.HasCredit) subscriptions.Grant(request.Id, request.Credit);
             else if (request.Cancel is not null) subscriptions.Remove(request.Id);
-            else return (request, Credits.GetCost(frame.Header.FrameLength));
+            else return (request, frame.Header.FrameLength);
         }
 
         return null;
     }
 
-    private void Accept(Request request, int cost)
+    private void Accept(Request request, int cost, int frameBytes)
     {
+        var amount = 0;
         if (FindScope(request, In(replies)) is not { } scope) return;
+
+        if (request is not { Command: null, Read: null, HasCall: false })
+        {
+            if (!TryAdmit(WaitingRequests.GetAmount(frameBytes), In(replies))) return;
+
+            amount = WaitingRequests.GetAmount(frameBytes);
+        }
 
         hasQueuedCommands |= request.Command is not null;
         if (request.Command is { } command)
@@ -132,7 +153,16 @@ internal sealed class ClientConnection : IDisposable
         else if (request is not { Observe: null, Subscribe: null }) subscriptions.Add(scope, request, In(replies));
         else CloseOnFailure(AnswerAsync(scope, request, In(request is { ReadStale: null, HasCall: false } ? replies : readReplies)));
 
-        ReplyTarget In(MessageLane<QueuedReply> lane) => new(lane, request.Id, cost);
+        ReplyTarget In(MessageLane<QueuedReply> lane) => new(lane, request.Id, cost, amount);
+    }
+
+    private bool TryAdmit(int amount, ReplyTarget target)
+    {
+        if (unanswered.TryTake(amount)) return true;
+
+        var reason = refusal ??= $"{options.NodeId} is busy: {unanswered.DescribeLimit()}";
+        target.Send(() => new() { Retry = reason });
+        return false;
     }
 
     /// <returns>Null if the request was rejected.</returns>
@@ -149,9 +179,9 @@ internal sealed class ClientConnection : IDisposable
         }
 
         var isWrite = request is { Read: null, ReadStale: null, Observe: null, Subscribe: null, HasCall: false };
-        if (access.Check(name, isWrite) is { } refusal)
+        if (access.Check(name, isWrite) is { } forbidden)
         {
-            target.Reject(refusal);
+            target.Reject(forbidden);
             return null;
         }
 
@@ -241,7 +271,8 @@ internal sealed class ClientConnection : IDisposable
     {
         var reply = queued.Create();
         reply?.Id = queued.Id;
-        if (reply?.Rejected is { } refusal && IsLackOfRoom((RejectionCause)refusal.Cause)) access.OnLimitReached(refusal.Reason);
+        if (reply?.Rejected is { } rejected && IsLackOfRoom((RejectionCause)rejected.Cause)) access.OnLimitReached(rejected.Reason);
+        if (queued.Amount > 0) unanswered.Return(queued.Amount);
         if (queued.Cost > 0) ReturnCredits(queued.Cost);
         return reply;
     }

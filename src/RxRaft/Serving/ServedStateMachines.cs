@@ -21,7 +21,9 @@ internal sealed class ServedStateMachines(
         // Any handler can do what concerns the whole node.
         var first = handlers.Values.First();
         clients.FindRejection = (part, client) => handlers.GetValueOrDefault(part)?.FindRejection(client);
-        clients.Handler = (connection, client, access) => ClientConnection.Serve(connection, client, access, first, clients.Options);
+        var requests = WaitingRequests.CreateLimit(node.State.Options.Limits);
+        clients.Handler = (connection, client, access) =>
+            ClientConnection.Serve(connection, client, access, first, clients.Options, requests);
     }
 
     public Either<RequestOutcome.Rejected, IRequestHandler> Get(string part) =>

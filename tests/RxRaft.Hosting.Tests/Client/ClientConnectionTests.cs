@@ -22,6 +22,8 @@ public sealed class ClientConnectionTests : IDisposable
 
     private readonly FakeHandler node;
     private readonly ConcurrentQueue<Reply> replies = new();
+    private readonly SharedLimit requests = WaitingRequests.CreateLimit(Limits.Default);
+    private readonly List<string> reportedLimits = [];
     private readonly TestScheduler time = new();
     private readonly SocketProcess process;
     private readonly IEventLoop loop;
@@ -48,6 +50,58 @@ public sealed class ClientConnectionTests : IDisposable
         client.Dispose();
         clientSide.Dispose();
         nodeSide.Dispose();
+    }
+
+    [Theory]
+    [InlineData("the client 'shop'", true, 0), InlineData("the client 'shop'", false, 0), InlineData("the client 'import'", true, 819)]
+    public void Name_that_fills_the_queues_leaves_a_tenth_to_each_other_name(string owner, bool sendsCommands, int admitted)
+    {
+        Assert.True(requests.TryTake(new(owner, requests.Limit)));      // by its other connections
+        Connect();
+
+        Send(1_000, sendsCommands ? new() { Command = new() } : new() { Read = new() });
+        Send(1, new() { Renew = ByteString.Empty });
+        Run(100);
+
+        Assert.Equal(admitted, node.RequestCount);
+        Assert.Equal(1_000 - admitted, replies.Count(reply => reply.Retry.Contains($"that of {owner}", StringComparison.Ordinal)));
+        Assert.Single(replies, reply => reply.Value is not null);
+        Assert.Contains(owner, reportedLimits[0], StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(true), InlineData(false)]
+    public void Waiting_requests_count_by_their_size_until_their_reply_or_the_end_of_the_connection(bool isAnswered)
+    {
+        Connect();
+        Send(10, new() { Command = new() { Command_ = ByteString.CopyFrom(new byte[9 << 10]) } });
+        Send(5, new() { Read = new() });
+        Run(100);
+        Assert.Equal(35, requests.GetAmount("the client 'shop'"));
+
+        if (isAnswered) node.AnswerPendingRequests();
+        else nodeSide.Dispose();
+        Run(100);
+
+        Assert.Equal(0, requests.GetAmount("the client 'shop'"));
+        Assert.Empty(reportedLimits);
+    }
+
+    [Fact]
+    public void Clients_beyond_the_limit_of_waiting_requests_only_wait_and_the_node_reports_it()
+    {
+        var cluster = new VirtualServingCluster(count: 3);
+        var clients = Enumerable.Range(0, 10).Select(_ => cluster.Connect()).ToList();
+        foreach (var one in clients) cluster.Run(one.ProposeAsync(Put("warm", 0)));
+
+        var single = clients.Skip(1).SelectMany(one => Enumerable.Range(0, 1_000).Select(n => one.ProposeAsync(Put("any", n)))).ToList();
+        var ordered = clients[0].ProposeInOrder(Enumerable.Range(1, 500).Select(n => Put("ordered", n)).ToAsyncEnumerable()).ToListAsync();
+        cluster.Run(Task.WhenAll(single));
+
+        Assert.Equal(Enumerable.Range(1, 499).Select(n => Some($"{n}")), cluster.Run(ordered.AsTask()).Skip(1));
+        Assert.Contains(cluster.Members.Single(one => one.IsLeader).Node.Status.Alarms, one => one.Kind == AlarmKind.ClientLimitReached);
+
+        static KeyValueCommand Put(string key, int value) => new KeyValueCommand.Put(key, $"{value}");
     }
 
     [Fact]
@@ -288,8 +342,8 @@ public sealed class ClientConnectionTests : IDisposable
     }
 
     private void Serve(TimeSpan frameTimeout) => ClientConnection.Serve(
-        nodeSide, ClientVersion.Unknown, new(name: null, permissions: null, new(default), _ => { }), node,
-        new(Name, new(1), new(process.Host, 0)) { FrameTimeout = frameTimeout, Network = process });
+        nodeSide, ClientVersion.Unknown, new("shop", permissions: null, new(default), _ => { }) { OnLimitReached = reportedLimits.Add },
+        node, new(Name, new(1), new(process.Host, 0)) { FrameTimeout = frameTimeout, Network = process }, requests);
 
     private void Connect()
     {

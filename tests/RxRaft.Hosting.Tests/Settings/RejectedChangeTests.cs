@@ -231,6 +231,26 @@ public sealed class RejectedChangeTests : IDisposable
         Assert.Equal(HealthStatus.Degraded, cluster.GetHealth(web).Status);
     }
 
+    [Theory]
+    [InlineData(false), InlineData(true)]
+    public void False_reports_of_one_client_name_leave_room_for_a_true_one(bool withdraws)
+    {
+        cluster.Set(MaxItems, Typo);
+        var state = cluster.State;
+        for (var cause = 0UL; cause < 100; cause++)
+        {
+            Apply("guest", new SettingsCommand.Reject([state.Revision], new("a", "Other", MaxItems, cause, Client: $"claimed {cause}")));
+            if (withdraws) Apply("guest", new SettingsCommand.Withdraw([state.Revision], "a"));
+        }
+
+        Apply("shop", new SettingsCommand.Reject([state.Revision], new("b", nameof(OrderLimits), MaxItems, Cause: 0)));
+
+        Assert.Contains(state.History[^1].Rejections, report => report is { Client: "shop", Options: nameof(OrderLimits) });
+
+        void Apply(string client, SettingsCommand command) => state = SettingsStateMachine.Instance
+            .Apply(state, SettingsPart.Sign(command, new(client, permissions: null, new(default), _ => { })), context: default).State;
+    }
+
     /// <summary>Its setup fails before it has read any key.</summary>
     private SimulatedClient AddClient(string name, TimeSpan? startTimeout = null) =>
         cluster.AddClient(name, startTimeout: startTimeout, register: (services, _) => services.AddOptions<OrderLimits>()
