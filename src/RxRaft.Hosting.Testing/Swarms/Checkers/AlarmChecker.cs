@@ -54,7 +54,9 @@ internal sealed class AlarmChecker(Site site)
             && !WaitsForDisk(node),
         nameof(AlarmKind.MemberUnreachable) => node.Uptime > UnreachableTime && !WasPaused(node)
             && site.Members.Exists(other => other.Downtime > UnreachableTime && state.Configuration.IsVoter(other.Node)),
-        nameof(AlarmKind.RestoreUnconfirmed) => state is { IsServicePaused: true, Role: Role.Leader },
+
+        // The alarm ends when a majority has joined, but the pause ends only with a further write.
+        nameof(AlarmKind.RestoreUnconfirmed) => state is { IsServicePaused: true, Role: Role.Leader } && !WaitsForDisk(node),
         _ => false,
     };
 
