@@ -86,10 +86,20 @@ internal sealed class Prices(Shop shop)
         if (!shop.IsQuiet && next % 8 == 1) await settings.ChangeAsync(new SettingsChange().Remove(OfferKey), end);
 
         shop.Swarm.Assert("a value that the nodes reject is refused", stored.GetValueOrDefault(SharedKey) != Invalid);
+        if (IsStartRefusedWithoutReporter()) wanted[ClientKey] = Valid;       // the operator follows the error's advice
+
         var hasClient = shop.Swarm.Processes.Any(process => process is { IsNode: false, IsHealthy: true });
         if (stored.GetValueOrDefault(ClientKey) == Invalid && hasClient) invalidAt = shop.Swarm.Now;
         foreach (var (key, value) in wanted.Where(pair => pair.Value != stored.GetValueOrDefault(pair.Key)).ToList())
             await TrySetAsync(settings, key, value, end);
+    }
+
+    /// <summary>A typo that was stored while no client ran has no report. It must fail each start, until it is corrected.</summary>
+    private bool IsStartRefusedWithoutReporter()
+    {
+        var clients = shop.Swarm.Processes.Where(process => !process.IsNode).ToList();
+        return !clients.Exists(client => client.IsServing)
+            && clients.Exists(client => client.LastExit?.Contains($"settings set {ClientKey}", StringComparison.Ordinal) == true);
     }
 
     private static async Task TrySetAsync(RaftSettings settings, string key, string value, CancellationToken end)
