@@ -13,6 +13,10 @@ internal sealed class AlarmChecker(Site site)
 
     /// <summary>The number of samples in a row in which an alarm was wrong. A pause of the process does not count.</summary>
     private readonly Dictionary<(SwarmProcess Node, int Start, AlarmKind Kind, bool IsRaised), int> mistakes = [];
+
+    /// <summary>When each node was last seen outside the voters. A node with a new disk knows no members until it has joined.</summary>
+    private readonly Dictionary<SwarmProcess, TimeSpan> outsideAt = [];
+
     private TimeSpan nextSample;
 
     public void Tick()
@@ -23,6 +27,7 @@ internal sealed class AlarmChecker(Site site)
         foreach (var node in site.Members.Where(node => node is { RunningNode: not null, IsEnabled: true, IsPaused: false }))
         {
             var state = site.Cluster.GetState(node.Node);
+            if (!state.IsVoter) outsideAt[node] = site.Cluster.Now;
             foreach (var kind in Kinds)
             {
                 var isRaised = state.HasAlarm(kind);
@@ -53,6 +58,7 @@ internal sealed class AlarmChecker(Site site)
             && state.StateMachine.Stall.ForAll(work => !work.IsExpected) && !state.HasAlarm(AlarmKind.ApplyStopped)
             && !WaitsForDisk(node),
         nameof(AlarmKind.MemberUnreachable) => node.Uptime > UnreachableTime && !WasPaused(node)
+            && site.Cluster.Now - outsideAt.GetValueOrDefault(node) > UnreachableTime
             && site.Members.Exists(other => other.Downtime > UnreachableTime && state.Configuration.IsVoter(other.Node)),
 
         // The alarm ends when a majority has joined, but the pause ends only with a further write.
