@@ -10,13 +10,13 @@ namespace RxRaft.Testing;
 
 /// <summary>Replaces the root node of a HashMap or HashSet of LanguageExt. It enumerates backwards, also after updates.</summary>
 /// <remarks>These collections take no comparer, so this implements their internal interface. Tests show if a version changes it.</remarks>
-[SuppressMessage("Performance", "CA1852", Justification = "DispatchProxy derives from it at run time")]
+[SuppressMessage("Performance", "CA1852", Justification = "A proxy derives from it at run time")]
 [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = Trimming.NotWhenTrimmed)]
 [UnconditionalSuppressMessage("Trimming", "IL2060", Justification = Trimming.NotWhenTrimmed)]
 [UnconditionalSuppressMessage("Trimming", "IL2067", Justification = Trimming.NotWhenTrimmed)]
 [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Trimming.NotWhenTrimmed)]
 [UnconditionalSuppressMessage("Trimming", "IL2080", Justification = Trimming.NotWhenTrimmed)]
-internal class ReversedTrieNode : DispatchProxy
+internal class ReversedTrieNode : InterfaceProxy
 {
     private Type nodeType = null!;
     private HashOrder order;
@@ -27,14 +27,14 @@ internal class ReversedTrieNode : DispatchProxy
 
     private static ReversedTrieNode Wrap(Type nodeType, object inner, HashOrder order)
     {
-        var proxy = (ReversedTrieNode)Create(nodeType, typeof(ReversedTrieNode));
+        var proxy = Create<ReversedTrieNode>(nodeType);
         (proxy.nodeType, proxy.Inner, proxy.order) = (nodeType, inner, order);
         return proxy;
     }
 
-    protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
+    protected override object? Invoke(MethodInfo method, object?[] arguments)
     {
-        var result = targetMethod!.Invoke(Inner, BindingFlags.DoNotWrapExceptions, null, args, null);
+        var result = method.Invoke(Inner, BindingFlags.DoNotWrapExceptions, null, arguments, null);
         if (result is IEnumerator && (order == HashOrder.Reversed || !IsCalledByComparison()))
             return typeof(ReversedTrieNode).GetMethod(nameof(Reverse), BindingFlags.Static | BindingFlags.NonPublic)!
                 .MakeGenericMethod(nodeType.GetInterface(typeof(IEnumerable<>).Name)!.GenericTypeArguments).Invoke(null, [Inner]);
