@@ -152,7 +152,8 @@ public static class RaftEndpointRouteBuilderExtensions
     /// <exception cref="InvalidOperationException">The services contain neither such a node nor such a client.</exception>
     /// <remarks>
     /// <para>
-    /// Data is written with the application's JSON options. The id of each event is its <see cref="FeedPosition"/>, so a browser that
+    /// Data is written with the application's JSON options, to which the converters of the state machine are added.
+    /// The id of each event is its <see cref="FeedPosition"/>, so a browser that
     /// reconnects continues at any node, with its <c>Last-Event-ID</c>. A first request can name a position with <c>?after=</c>. The event
     /// <c>caught-up</c> follows about once a second while the feed is current. A browser that reads too slowly gets a reset.
     /// </para>
@@ -188,6 +189,13 @@ public static class RaftEndpointRouteBuilderExtensions
                 var client => client.ReadChangesAsync(start.After, allowReset: true, end),
             };
     }
+
+    /// <inheritdoc cref="MapRaftFeed{S, C, R}(IEndpointRouteBuilder, string, Func{S, HttpContext, object},
+    ///     Func{FeedItem{S, C, R}.Applied, HttpContext, object})"/>
+    public static IEndpointConventionBuilder MapRaftFeed<TState>(
+        this IEndpointRouteBuilder app, [StringSyntax("Route")] string pattern, Func<TState, HttpContext, object?> reset,
+        Func<FeedItem<TState, ICommand<TState>, RaftResult>.Applied, HttpContext, object?> applied) =>
+        app.MapRaftFeed<TState, ICommand<TState>, RaftResult>(pattern, reset, applied);
 
     /// <summary>Serves any feed as server-sent events, for example one that a remote client lets the nodes filter.</summary>
     /// <param name="app">The application.</param>

@@ -46,17 +46,33 @@ internal sealed class KeptTypesGenerator : IIncrementalGenerator
     {
         if (type.SpecialType is >= SpecialType.System_Object and <= SpecialType.System_UIntPtr) return [];
 
-        if (!TypeGraph.IsLibraryType(type)) return [$"AddMembers(\"{TypeNames.Qualify(type)}\")"];
+        if (!TypeGraph.IsLibraryType(type)) return [$"AddMembers(\"{TypeNames.Qualify(type)}\")", .. ListCallsForCommand(type)];
 
         return ValueParts.GetItemTypes(type).Any()
             ? FindHelpers(type).Select(helper => $"AddHelper(\"{helper}\")")
             : [$"AddFields(\"{TypeNames.Qualify(type)}\")"];
     }
 
+    private static IEnumerable<string> ListCallsForCommand(INamedTypeSymbol type)
+    {
+        foreach (var contract in ValueParts.GetCommandContracts(type))
+        {
+            var (state, result) = (contract.TypeArguments[0], contract.TypeArguments[1]);
+            yield return $"AddHelper(\"{TypeNames.QualifyHelper("CommandKind", state, type, result)}\")";
+            yield return $"AddMembers(\"{TypeNames.QualifyHelper("RaftResult", type, result)}\")";
+        }
+    }
+
     /// <summary>Returns the classes that <c>KeptTypes.CreateHelper</c> may be asked to create for a collection.</summary>
     private static IEnumerable<string> FindHelpers(INamedTypeSymbol collection)
     {
         var arguments = collection.TypeArguments.ToArray();
+        if (collection is { ContainingNamespace.Name: "LanguageExt", MetadataName: "Either`2" or "Fin`1" or "Validation`2" })
+        {
+            yield return TypeNames.QualifyHelper($"ResultConverters+{collection.Name}Converter", arguments);
+            yield break;
+        }
+
         var isSetOrMap = arguments.Length > 1 || collection.Name.EndsWith("Set", StringComparison.Ordinal);
         var mayHaveComparer = isSetOrMap || collection.TypeKind == TypeKind.Interface;
         if (mayHaveComparer)
@@ -89,10 +105,11 @@ internal sealed class KeptTypesGenerator : IIncrementalGenerator
     private static IEnumerable<INamedTypeSymbol> GetOwnTypes(Compilation compilation) =>
         TypeGraph.GetDeclaredTypes(compilation.Assembly.GlobalNamespace);
 
-    /// <summary>Returns the types of each state machine, and all that a JSON context lists.</summary>
+    /// <summary>Returns the types of each state machine, each typed command, and all that a JSON context lists.</summary>
     private static IEnumerable<ITypeSymbol> FindRoots(Compilation compilation) => GetOwnTypes(compilation).SelectMany(type =>
         type.AllInterfaces.Where(parent => parent.MetadataName == "IStateMachine`3" && parent.ContainingNamespace.Name == "RxRaft")
             .SelectMany(machine => machine.TypeArguments.Concat(FindComparedTypes(type, compilation)))
+            .Concat(ValueParts.GetCommandContracts(type).Select(_ => type))
             .Concat(TypeGraph.GetListedTypes(type, Listing)));
 
     /// <summary><c>GetComparedValue</c> is declared to return an object, so only its body shows the type.</summary>

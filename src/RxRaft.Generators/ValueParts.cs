@@ -12,16 +12,27 @@ internal sealed class ValueParts(Compilation compilation)
         .Where(parent => parent.OriginalDefinition.SpecialType == SpecialType.System_Collections_Generic_IEnumerable_T)
         .Select(sequence => sequence.TypeArguments[0]);
 
+    /// <summary>Returns each <c>ICommand&lt;TState, TResult&gt;</c> of a type that can have instances.</summary>
+    public static IEnumerable<INamedTypeSymbol> GetCommandContracts(INamedTypeSymbol type) => type.AllInterfaces
+        .Where(parent => !type.IsAbstract && parent is { MetadataName: "ICommand`2", ContainingNamespace.Name: "RxRaft" });
+
     public IEnumerable<ITypeSymbol> Find(INamedTypeSymbol type)
     {
         var items = TypeNames.GetArguments(type).Concat(GetItemTypes(type));
-        if (TypeGraph.IsLibraryType(type)) return items;
+        if (TypeGraph.IsLibraryType(type)) return items.Concat(GetInheritedByErrors(type));
 
         var members = type.GetMembers().Where(member => !member.IsStatic).Select(FindType).Append(type.BaseType).OfType<ITypeSymbol>();
         var cases = type.IsSealed ? [] : FindDerivedTypes(type, type.ContainingAssembly).Concat(FindDerivedTypes(type, project));
         return items.Concat(members).Concat(cases).Concat(FindTypeClasses(type))
+            .Concat(GetCommandContracts(type).SelectMany(contract => contract.TypeArguments))
             .Concat(TypeGraph.GetListedTypes(type, "JsonDerivedTypeAttribute"));
     }
+
+    /// <summary>An application's error inherits the members of one of LanguageExt, and is inspected with them.</summary>
+    private static IEnumerable<ITypeSymbol> GetInheritedByErrors(INamedTypeSymbol type) =>
+        TypeNames.FormatDefinition(type) is "LanguageExt.Common.Expected" or "LanguageExt.Common.Exceptional"
+            ? type.GetMembers("Inner").Select(FindType).Append(type.BaseType).OfType<ITypeSymbol>()
+            : [];
 
     /// <remarks>Properties count too: JSON has the computed ones, and the reference assembly of a project lacks private fields.</remarks>
     private static ITypeSymbol? FindType(ISymbol member) => member switch

@@ -1,7 +1,6 @@
 using System.Linq;
 using System.Reactive.Linq;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Microsoft.Extensions.Options;
 using RxRaft;
 using RxRaft.Hosting;
 
@@ -72,16 +71,18 @@ public static class RaftPartExtensions
         {
             builder.ClientParts.Add(GetPart);
             builder.LocalVoterParts.Add(addToLocalVoter);
-            ClientRegistration.Add(services, provider => RaftClient.ForPart(getSender(provider), GetPart(provider)));
+            ClientRegistration.Add(services, provider => RaftClient.ForPart(getSender(provider), GetPart(provider)), GetStateMachine);
             return builder;
         }
 
         services.AddSingleton<RaftPart>(provider => RequireServices(GetPart(provider), provider));
-        services.AddSingleton(provider =>
+        ClientRegistration.AddStartedNode(services, provider =>
             provider.GetRequiredService<RaftHost>().NodeStarted.Select(node => node.GetPart(GetPart(provider))));
-        ClientRegistration.Add(services, provider => new HostedNodeClient<TState, TCommand, TResult>(
-            provider.GetRequiredService<RaftHost>(), provider.GetRequiredService<IOptions<RaftOptions>>().Value, GetPart(provider)));
+        ClientRegistration.Add(
+            services, provider => HostedNodeClient<TState, TCommand, TResult>.Create(provider, GetPart(provider)), GetStateMachine);
         return builder;
+
+        static IStateMachine<TState, TCommand, TResult> GetStateMachine(IServiceProvider provider) => GetPart(provider).StateMachine;
 
         static RaftPart<TState, TCommand, TResult> GetPart(IServiceProvider provider) =>
             provider.GetRequiredService<RaftPart<TState, TCommand, TResult>>();

@@ -214,12 +214,15 @@ public static class RaftServiceCollectionExtensions
         this IServiceCollection services, Action<OptionsBuilder<RaftOptions>> configureOptions,
         Func<IServiceProvider, IStateMachine<TState, TCommand, TResult>> createStateMachine)
     {
-        services.AddHost(configureOptions, (provider, options) => RaftNode.Run(options, createStateMachine(provider)));
+        services.AddHost(configureOptions, (provider, options) =>
+            RaftNode.Run(options, provider.GetRequiredService<RegisteredStateMachine<TState, TCommand, TResult>>().Value));
         services.AddSingleton(provider => (RaftNode<TState, TCommand, TResult>)provider.GetRequiredService<RaftHost>().Node);
-        services.AddSingleton(provider =>
+        if (TypedCommands.AreUsedBy<TState, TCommand, TResult>())
+            services.AddSingleton(provider => (RaftNode<TState>)provider.GetRequiredService<RaftHost>().Node);
+        ClientRegistration.AddStartedNode(services, provider =>
             provider.GetRequiredService<RaftHost>().NodeStarted.Cast<RaftNode<TState, TCommand, TResult>>());
-        ClientRegistration.Add(services, provider => new HostedNodeClient<TState, TCommand, TResult>(
-            provider.GetRequiredService<RaftHost>(), provider.GetRequiredService<IOptions<RaftOptions>>().Value));
+        ClientRegistration.Add(
+            services, provider => HostedNodeClient<TState, TCommand, TResult>.Create(provider, part: null), createStateMachine);
         services.AddSingleton(ServeClients<TState, TCommand, TResult>);
         return new(services);
     }

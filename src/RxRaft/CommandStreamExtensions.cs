@@ -83,6 +83,18 @@ public static class CommandStreamExtensions
             count => getRemaining(count) ?? throw CommandStreams<TCommand, TResult>.CreateNullSource(name)));
     }
 
+    /// <inheritdoc cref="ProposeInOrder{TState, TCommand, TResult}"/>
+    public static IObservable<TResult> ProposeInOrder<TState, TResult>(
+        this IRaftClient<TState> client, IObservable<ICommand<TState, TResult>> commands, int bufferSize = DefaultBufferSize) =>
+        ProposeInOrder<TState, ICommand<TState>, RaftResult>(client, commands, bufferSize).Select(result => result.Unwrap<TResult>());
+
+    /// <inheritdoc cref="ProposeResumable{TState, TCommand, TResult}"/>
+    public static IObservable<TResult> ProposeResumable<TState, TResult>(
+        this IRaftClient<TState> client, string name, Func<long, IObservable<ICommand<TState, TResult>>> getRemaining,
+        int bufferSize = DefaultBufferSize) =>
+        ProposeResumable<TState, ICommand<TState>, RaftResult>(client, name, getRemaining, bufferSize)
+            .Select(result => result.Unwrap<TResult>());
+
     /// <remarks>A class of the user, such as a decorator, may run in virtual time. So its sources are never blocked.</remarks>
     private static StreamSubscription<TCommand, TResult> CreateSubscription<TState, TCommand, TResult>(
         IRaftClient<TState, TCommand, TResult> client, IObserver<TResult> observer, int bufferSize, string stream) =>

@@ -11,6 +11,8 @@
             feature="System.Runtime.CompilerServices.RuntimeFeature.IsDynamicCodeSupported" featurevalue="true" featuredefault="true">
     <type fullname="RxRaft.CollectionConverters/*" />
     <type fullname="RxRaft.LanguageExtConverters/*" />
+    <type fullname="RxRaft.ResultConverters/*" />
+    <type fullname="RxRaft.CommandKind`3" />
     <type fullname="RxRaft.KeyComparers`1" />
   </assembly>
 </linker>

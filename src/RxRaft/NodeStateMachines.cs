@@ -46,7 +46,9 @@ internal sealed class NodeStateMachines(NodeRuntime runtime) : IPartVisitor<Raft
 
     RaftNode IPartVisitor<RaftNode>.Visit<TState, TCommand, TResult>(RaftPart<TState, TCommand, TResult> part)
     {
-        var view = new RaftNode<TState, TCommand, TResult>(this, part.Name, part.StateMachine);
+        var view = TypedCommands.AreUsedBy<TState, TCommand, TResult>()
+            ? (RaftNode<TState, TCommand, TResult>)(RaftNode)new RaftNode<TState>(this, part.Name, part.StateMachine.AsTyped())
+            : new(this, part.Name, part.StateMachine);
         if (part.Name != PartLevel.Main) view.Queries.Offer(part.Queries);      // those of the main one come with ServeClients
         appliers.Add(view.Applier);
         queryCounters.Add(part.Name, view.LiveQueries.GetCounters);

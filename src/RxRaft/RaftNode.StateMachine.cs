@@ -10,7 +10,7 @@ namespace RxRaft;
 /// <typeparam name="TState">The state of the state machine.</typeparam>
 /// <typeparam name="TCommand">The commands that clients propose.</typeparam>
 /// <typeparam name="TResult">The results that clients get.</typeparam>
-public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<TState, TCommand, TResult>, IStreamContext
+public class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<TState, TCommand, TResult>, IStreamContext
 {
     private readonly CommandProposer<TCommand, TResult> client, internalClient;
     private readonly CommandStreams<TCommand, TResult> streams;
@@ -29,7 +29,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
         client = new(channel);
         internalClient = new(CreateChannel(runtime.Clients.Internal));
         streams = new(channel, MeasureAttempt);
-        Queries = new(Id);
+        Queries = new(Id, stateMachine);
         Feed = new(stateMachine, runtime.View, runtime.Clients.Internal, runtime.Threads.Timers, runtime.Threads.Observers);
         runtime.Observers.EndWithNode(Feed.OnStopped);
         LiveQueries = StartLiveQueries();
@@ -125,7 +125,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
     /// </para>
     /// </remarks>
     public Task<TResult> ProposeAsync(TCommand command, CancellationToken cancellationToken = default) =>
-        Propose(command, key: null, cancellationToken);
+        Propose(command, key: null, CommandProposer<TCommand, TResult>.WholeResult, cancellationToken);
 
     /// <summary>Proposes a command that is applied once, even if its client repeats the request at another node.</summary>
     /// <param name="command">The command for the state machine. It is ignored if the key is known.</param>
@@ -141,7 +141,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
     public Task<TResult> ProposeAsync(TCommand command, string idempotencyKey, CancellationToken cancellationToken = default)
     {
         CommandKey.ThrowIfInvalid(idempotencyKey);
-        return Propose(command, idempotencyKey, cancellationToken);
+        return Propose(command, idempotencyKey, CommandProposer<TCommand, TResult>.WholeResult, cancellationToken);
     }
 
     /// <summary>Proposes a command once, without retries, and returns the outcome of this attempt.</summary>
@@ -286,7 +286,7 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
     /// <summary>Proposes a command of RxRaft itself: see <see cref="ClientRequests.Internal"/>.</summary>
     /// <remarks>It has no metrics and traces, because those would need the thread pool for its result.</remarks>
     internal Task<TResult> ProposeInternalAsync(TCommand command, CancellationToken cancellationToken) =>
-        internalClient.Propose(command, null, cancellationToken);
+        internalClient.Propose(command, null, CommandProposer<TCommand, TResult>.WholeResult, cancellationToken);
 
     /// <summary>Returns the state machine with the checks of a real node. A simulation has its own.</summary>
     private static IStateMachine<TState, TCommand, TResult> AddChecks(IStateMachine<TState, TCommand, TResult> machine, NodeRuntime runtime)
@@ -327,19 +327,20 @@ public sealed class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<
             _ = Telemetry.MeasureAttempt(command, static attempt => attempt.ObserveAttempt());
     }
 
-    private Task<TResult> Propose(TCommand command, string? key, CancellationToken cancellationToken)
+    private protected Task<T> Propose<T>(
+        TCommand command, string? key, Func<TCommand, TResult, T> select, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(command);
         var sample = Telemetry?.ProposalLatency?.Start();
         var result = Telemetry is { MeasuresProposals: true } telemetry
-            ? ProposeWithTelemetry(telemetry, command, key, cancellationToken)
-            : client.Propose(command, key, cancellationToken);
+            ? ProposeWithTelemetry(telemetry, command, key, select, cancellationToken)
+            : client.Propose(command, key, select, cancellationToken);
         sample?.StopAfter(result);
         return result;
     }
 
     // A separate method, so that calls without telemetry allocate no closure.
-    private Task<TResult> ProposeWithTelemetry(
-        INodeTelemetry telemetry, TCommand command, string? key, CancellationToken cancellationToken) =>
-        telemetry.MeasureProposal(() => client.Propose(command, key, cancellationToken));
+    private Task<T> ProposeWithTelemetry<T>(
+        INodeTelemetry telemetry, TCommand command, string? key, Func<TCommand, TResult, T> select, CancellationToken cancellationToken) =>
+        telemetry.MeasureProposal(() => client.Propose(command, key, select, cancellationToken));
 }

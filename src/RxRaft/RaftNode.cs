@@ -20,7 +20,7 @@ public class RaftNode : IAsyncDisposable
 
     internal NodeStateMachines Machines { get; }
 
-    /// <summary>False for what <see cref="GetPart"/> returns.</summary>
+    /// <summary>False for what <c>GetPart</c> returns.</summary>
     private protected virtual bool OwnsNode => true;
 
     internal NodeRuntime Runtime { get; }
@@ -48,6 +48,11 @@ public class RaftNode : IAsyncDisposable
         RaftNodeOptions options, IStateMachine<TState, TCommand, TResult> stateMachine) =>
         Run(RequireConfiguration(options), stateMachine);
 
+    /// <inheritdoc cref="Start{TState, TCommand, TResult}"/>
+    public static RaftNode<TState> Start<TState>(
+        RaftNodeOptions options, IStateMachine<TState, ICommand<TState>, RaftResult> stateMachine) =>
+        (RaftNode<TState>)Start<TState, ICommand<TState>, RaftResult>(options, stateMachine);
+
     /// <summary>
     /// Starts a node that joins an existing cluster. On blank storage it waits until <see cref="AddMemberAsync"/> is called at
     /// the leader. If a member has lost its storage, remove it first with <see cref="RemoveMemberAsync"/>: as long as it counts as a
@@ -68,6 +73,11 @@ public class RaftNode : IAsyncDisposable
     public static RaftNode<TState, TCommand, TResult> Join<TState, TCommand, TResult>(
         RaftNodeOptions options, IStateMachine<TState, TCommand, TResult> stateMachine) =>
         Run(WithoutConfiguration(options), stateMachine);
+
+    /// <inheritdoc cref="Join{TState, TCommand, TResult}"/>
+    public static RaftNode<TState> Join<TState>(
+        RaftNodeOptions options, IStateMachine<TState, ICommand<TState>, RaftResult> stateMachine) =>
+        (RaftNode<TState>)Join<TState, ICommand<TState>, RaftResult>(options, stateMachine);
 
     /// <summary>Starts a node with or without an initial configuration.</summary>
     internal static RaftNode Run(RaftNodeOptions options) => new(NodeStateMachines.Start(options));
@@ -91,6 +101,10 @@ public class RaftNode : IAsyncDisposable
         return FindPart(part.Name) as RaftNode<TState, TCommand, TResult>
             ?? throw new ArgumentException($"{Id} has no part '{part.Name}' with these types: start it with that part", nameof(part));
     }
+
+    /// <inheritdoc cref="GetPart{TState, TCommand, TResult}"/>
+    public RaftNode<TState> GetPart<TState>(RaftPart<TState, ICommand<TState>, RaftResult> part) =>
+        (RaftNode<TState>)GetPart<TState, ICommand<TState>, RaftResult>(part);
 
     /// <summary>Renews the leases of this state machine; null if it has none.</summary>
     internal ILeaseRenewer? LeaseRenewer { get; set; }
@@ -359,7 +373,7 @@ public class RaftNode : IAsyncDisposable
     /// disposes its own node, for callers' code after an <c>await</c>, or for a step on a scheduler that was given in the options.
     /// Observers of the node's steps must not block until this completes: that is a deadlock. If RxRaft.Hosting started the node, this
     /// also closes its transport and storage, and waits no longer than <c>LeadershipTransferTimeout</c>.
-    /// For what <see cref="GetPart"/> returns, it does nothing.
+    /// For what <c>GetPart</c> returns, it does nothing.
     /// </remarks>
     public async ValueTask DisposeAsync()
     {

@@ -54,6 +54,17 @@ public sealed class AccessTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Typed_commands_need_the_same_permissions()
+    {
+        await StartNodeAsync([.. Secured, "Clients:shop:Read:1=visits", "Clients:guest:Write:0=visits"]);
+        await using var shop = RaftClient.ConnectToPart(GetOptions("shop"), VisitCounter.Part);
+        await using var guest = RaftClient.ConnectToPart(GetOptions("guest"), VisitCounter.Part);
+
+        await AssertRefusedAsync("'shop' may not change 'visits'", shop.ProposeAsync(new Visit()));
+        Assert.Equal(1, await guest.ProposeAsync(new Visit()));
+    }
+
+    [Fact]
     public async Task Client_that_is_not_listed_can_do_nothing()
     {
         await StartNodeAsync(Secured);
@@ -259,7 +270,7 @@ public sealed class AccessTests : IAsyncLifetime
             "Id=1", $"Listen={raftAddress}", $"Peers:1={raftAddress}", $"OperatorListen={operatorAddress}", "AllowInMemoryStorage=true",
             "Health:ReadTimeout=00:01:00", .. settings,
         ],
-        (services, section) => services.AddRaft(section, new Flags()).ServeClients()
+        (services, section) => services.AddRaft(section, new Flags()).ServeClients().AddPart(VisitCounter.Part)
             .AddLocks().AddWorkers().AddSettings().AddOperatorServer().Services.AddOptions<Counts>().BindConfiguration("Node"));
 
     private Task<IServiceProvider> StartClientAsync(string name, Action<RaftClusterBuilder> add) => StartAsync(
@@ -295,6 +306,21 @@ public sealed class AccessTests : IAsyncLifetime
     ];
 
     private string GetPath(string name) => Path.Combine(directory.FullName, name);
+
+    private sealed record Visits(int Count);
+
+    [RaftCommand("visit")]
+    private sealed record Visit : ICommand<Visits, int>
+    {
+        public (Visits, int) Apply(Visits state, ApplyContext context) => (new(state.Count + 1), state.Count + 1);
+    }
+
+    private sealed class VisitCounter : JsonStateMachine<Visits>
+    {
+        public static readonly RaftPart<Visits, ICommand<Visits>, RaftResult> Part = new("visits", new VisitCounter());
+
+        public override Visits InitialState => new(0);
+    }
 
     private sealed class Counts
     {

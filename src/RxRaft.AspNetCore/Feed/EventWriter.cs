@@ -32,10 +32,11 @@ internal sealed class EventWriter(HttpResponse response, JsonSerializerOptions j
     }
 
     /// <summary>Writes an event. If its data cannot be serialized, this throws and writes nothing.</summary>
-    public void Write(string name, FeedPosition position, object? data)
+    /// <param name="type">The declared type of the data. By default its own class counts.</param>
+    public void Write(string name, FeedPosition position, object? data, Type? type = null)
     {
         // A line break would end the data. In JSON it can only be white space.
-        var bytes = JsonSerializer.SerializeToUtf8Bytes(data, json.GetTypeInfo(typeof(object)));
+        var bytes = JsonSerializer.SerializeToUtf8Bytes(data, json.GetTypeInfo(type ?? typeof(object)));
         bytes.AsSpan().Replace((byte)'\n', (byte)' ');
         bytes.AsSpan().Replace((byte)'\r', (byte)' ');
 

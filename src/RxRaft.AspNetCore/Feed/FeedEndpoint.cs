@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using System.Text.Json;
 using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.AspNetCore.Authentication;
@@ -22,6 +23,8 @@ internal sealed class FeedEndpoint<TState, TCommand, TResult>(
     /// <summary>Timers cannot wait for more than 49 days.</summary>
     private static readonly TimeSpan MaxLifetime = TimeSpan.FromDays(30);
 
+    private JsonSerializerOptions? json;
+
     public async Task ServeAsync(HttpContext http)
     {
         var services = http.RequestServices;
@@ -30,7 +33,7 @@ internal sealed class FeedEndpoint<TState, TCommand, TResult>(
         using var expiry = new CancellationTokenSource(GetLifetime(http, time), time);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(
             http.RequestAborted, services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping, expiry.Token);
-        var events = new EventWriter(http.Response, services.GetRequiredService<IOptions<JsonOptions>>().Value.SerializerOptions);
+        var events = new EventWriter(http.Response, json ??= CreateOptions(services));
         try
         {
             events.Start();
@@ -48,6 +51,22 @@ internal sealed class FeedEndpoint<TState, TCommand, TResult>(
             events.DelayReconnection();
         }
     }
+
+    private static JsonSerializerOptions CreateOptions(IServiceProvider services)
+    {
+        var machine = services.GetService<RegisteredStateMachine<TState, TCommand, TResult>>()?.Value;
+        var options = new JsonSerializerOptions(services.GetRequiredService<IOptions<JsonOptions>>().Value.SerializerOptions);
+        options.AddConvertersOf(machine?.GetJsonOptions() ?? FallbackContracts.DefaultOptions).MakeReadOnly();
+        return options;
+    }
+
+    /// <summary>Typed commands and their results are written with their stored names, so that a browser can tell them apart.</summary>
+    private static Type GetWrittenType(object data) => data switch
+    {
+        ICommand<TState> => typeof(ICommand<TState>),
+        RaftResult => typeof(RaftResult),
+        _ => typeof(object),
+    };
 
     private static TimeSpan GetLifetime(HttpContext http, TimeProvider time) =>
         http.Features.Get<IAuthenticateResultFeature>()?.AuthenticateResult?.Properties?.ExpiresUtc - time.GetUtcNow() is { } left
@@ -135,7 +154,7 @@ internal sealed class FeedEndpoint<TState, TCommand, TResult>(
             else if (item is not FeedItem<TState, TCommand, TResult>.Applied applied)
                 events.Write("caught-up", item.Position, data: null);
             else if (projectApplied(applied, http) is { } data)
-                events.Write("applied", item.Position, data);
+                events.Write("applied", item.Position, data, GetWrittenType(data));
             return null;
         }
         catch (Exception failure)

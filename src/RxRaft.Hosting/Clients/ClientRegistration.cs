@@ -1,6 +1,7 @@
 using System.Collections.Generic;
 using System.Linq;
 using System.Reactive.Concurrency;
+using System.Reactive.Linq;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
@@ -13,7 +14,8 @@ internal static class ClientRegistration
 {
     /// <exception cref="InvalidOperationException">There is one already. Its users would silently get another cluster.</exception>
     public static void Add<TState, TCommand, TResult>(
-        IServiceCollection services, Func<IServiceProvider, IRaftClient<TState, TCommand, TResult>> create)
+        IServiceCollection services, Func<IServiceProvider, IRaftClient<TState, TCommand, TResult>> create,
+        Func<IServiceProvider, IStateMachine<TState, TCommand, TResult>> getStateMachine)
     {
         if (services.Any(service => !service.IsKeyedService && service.ServiceType == typeof(IRaftClient<TState, TCommand, TResult>)))
             throw new InvalidOperationException(
@@ -21,14 +23,29 @@ internal static class ClientRegistration
                 + "for one state machine, call only one of AddRaft and AddRaftClient, and only once");
 
         services.AddSingleton(create);
+        services.AddSingleton(provider => new RegisteredStateMachine<TState, TCommand, TResult>(getStateMachine(provider)));
+        if (TypedCommands.AreUsedBy<TState, TCommand, TResult>())
+            services.AddSingleton(provider => (IRaftClient<TState>)provider.GetRequiredService<IRaftClient<TState, TCommand, TResult>>());
+    }
+
+    /// <summary>Adds an observable that emits the node once it has started, with the types of one of its state machines.</summary>
+    public static void AddStartedNode<TState, TCommand, TResult>(
+        IServiceCollection services, Func<IServiceProvider, IObservable<RaftNode<TState, TCommand, TResult>>> observe)
+    {
+        services.AddSingleton(observe);
+        if (TypedCommands.AreUsedBy<TState, TCommand, TResult>())
+            services.AddSingleton(provider => observe(provider).Cast<RaftNode<TState>>());
     }
 
     /// <summary>Adds a remote client, as its class and as its interface.</summary>
     private static void AddRemote<TState, TCommand, TResult>(
         IServiceCollection services, IStateMachine<TState, TCommand, TResult> stateMachine, Func<IServiceProvider, RequestSender> connect)
     {
-        Add(services, provider => provider.GetRequiredService<RaftClient<TState, TCommand, TResult>>());
-        services.AddSingleton(provider => new RaftClient<TState, TCommand, TResult>(connect(provider), stateMachine));
+        Add(services, provider => provider.GetRequiredService<RaftClient<TState, TCommand, TResult>>(), _ => stateMachine);
+        services.AddSingleton(provider => RaftClient.Create(connect(provider), stateMachine));
+        if (TypedCommands.AreUsedBy<TState, TCommand, TResult>())
+            services.AddSingleton(provider =>
+                (RaftClient<TState>)provider.GetRequiredService(typeof(RaftClient<TState, TCommand, TResult>)));
         FailureExitCode.AddTo(services);
         services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton<IScheduler>(DefaultScheduler.Instance);
@@ -85,3 +102,6 @@ internal static class ClientRegistration
 
 /// <summary>The connections of one call of <c>AddRaftClient</c>.</summary>
 internal sealed record RegisteredClient(RequestSender Sender);
+
+/// <summary>The one instance of a state machine in a host.</summary>
+internal sealed record RegisteredStateMachine<TState, TCommand, TResult>(IStateMachine<TState, TCommand, TResult> Value);

@@ -3,13 +3,15 @@ using System.Reactive.Linq;
 using System.Runtime.CompilerServices;
 using System.Threading;
 using System.Threading.Tasks;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 
 namespace RxRaft.Hosting;
 
 /// <summary>The client that <c>AddRaft</c> provides. Commands and reads start its node; observations wait for the start.</summary>
 /// <remarks>The node itself cannot be injected into a hosted service, because the host creates them all before it starts one.</remarks>
-internal sealed class HostedNodeClient<TState, TCommand, TResult>(
-    RaftHost host, RaftOptions options, RaftPart<TState, TCommand, TResult>? part = null)
+internal class HostedNodeClient<TState, TCommand, TResult>(
+    RaftHost host, RaftOptions options, RaftPart<TState, TCommand, TResult>? part)
     : IRaftClient<TState, TCommand, TResult>, IStreamContext
 {
     public IObservable<(LogIndex Index, TState State)> States => Defer(node => node.States);
@@ -18,6 +20,17 @@ internal sealed class HostedNodeClient<TState, TCommand, TResult>(
     public bool CanBlock => StartedNode is IStreamContext { CanBlock: true };
 
     private IRaftClient<TState, TCommand, TResult>? StartedNode => host.Running is { } running ? GetClient(running.Node) : null;
+
+    /// <summary>Creates a client of the class that suits the types.</summary>
+    /// <param name="part">Null for the main state machine.</param>
+    public static IRaftClient<TState, TCommand, TResult> Create(IServiceProvider services, RaftPart<TState, TCommand, TResult>? part)
+    {
+        var host = services.GetRequiredService<RaftHost>();
+        var options = services.GetRequiredService<IOptions<RaftOptions>>().Value;
+        return TypedCommands.AreUsedBy<TState, TCommand, TResult>()
+            ? (IRaftClient<TState, TCommand, TResult>)(object)new HostedNodeClient<TState>(host, options, part)
+            : new HostedNodeClient<TState, TCommand, TResult>(host, options, part);
+    }
 
     public Task<TResult> ProposeAsync(TCommand command, CancellationToken cancellationToken = default) =>
         Run(node => node.ProposeAsync(command, cancellationToken), cancellationToken);
@@ -81,7 +94,7 @@ internal sealed class HostedNodeClient<TState, TCommand, TResult>(
     private IRaftClient<TState, TCommand, TResult> GetClient(RaftNode node) =>
         part is null ? (IRaftClient<TState, TCommand, TResult>)node : node.GetPart(part);
 
-    private Task<T> Run<T>(Func<IRaftClient<TState, TCommand, TResult>, Task<T>> request, CancellationToken cancellationToken)
+    protected Task<T> Run<T>(Func<IRaftClient<TState, TCommand, TResult>, Task<T>> request, CancellationToken cancellationToken)
     {
         return StartedNode is { } started ? request(started) : RunLaterAsync();
 
@@ -160,4 +173,24 @@ internal sealed class HostedNodeClient<TState, TCommand, TResult>(
 
         return StartedNode ?? throw RaftHost.CreateDisposedFailure();
     }
+}
+
+/// <inheritdoc cref="HostedNodeClient{TState, TCommand, TResult}"/>
+internal sealed class HostedNodeClient<TState>(RaftHost host, RaftOptions options, RaftPart? part)
+    : HostedNodeClient<TState, ICommand<TState>, RaftResult>(host, options, (RaftPart<TState, ICommand<TState>, RaftResult>?)part),
+    IRaftClient<TState>
+{
+    public Task<TResult> ProposeAsync<TResult>(ICommand<TState, TResult> command, CancellationToken cancellationToken = default) =>
+        Run(node => ((RaftNode<TState>)node).ProposeAsync(command, cancellationToken), cancellationToken);
+
+    public Task<TResult> ProposeAsync<TResult>(
+        ICommand<TState, TResult> command, string idempotencyKey, CancellationToken cancellationToken = default) =>
+        Run(node => ((RaftNode<TState>)node).ProposeAsync(command, idempotencyKey, cancellationToken), cancellationToken);
+
+    public IAsyncEnumerable<TResult> ProposeInOrder<TResult>(IAsyncEnumerable<ICommand<TState, TResult>> commands) =>
+        TypedCommands.Unwrap<TResult>(base.ProposeInOrder(commands));
+
+    public IAsyncEnumerable<TResult> ProposeResumable<TResult>(
+        string name, Func<long, IAsyncEnumerable<ICommand<TState, TResult>>> getRemaining) =>
+        TypedCommands.Unwrap<TResult>(base.ProposeResumable(name, getRemaining));
 }

@@ -31,10 +31,7 @@ internal static class OrleansQueries
 
     private static RaftQuery<OrleansState, TArgument, Answer<T>> Define<TArgument, T>(
         string name, Func<OrleansState, TArgument, T> read) =>
-        new(name, (state, argument) => new(state.Revision, read(state, argument)))
-        {
-            ResultSerializer = new SystemTextJsonSerializer<Answer<T>>(OrleansStateMachine.Json),
-        };
+        new(name, (state, argument) => new(state.Revision, read(state, argument)));
 
     private static ReminderPage ReadPage(OrleansState state, ReminderRange range)
     {

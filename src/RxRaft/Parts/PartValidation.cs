@@ -26,7 +26,7 @@ internal sealed class PartValidation(NodeId node, IReadOnlyList<HandledOutbox>? 
         try
         {
             part.StateMachine.RequireValid();
-            new QueryTable<TState, TCommand, TResult>(node).Offer(part.Queries);
+            new QueryTable<TState, TCommand, TResult>(node, part.StateMachine).Offer(part.Queries);
             if (outboxes is not null) part.StateMachine.RequireOutboxHandlers([.. outboxes.Where(outbox => outbox.Part == part.Name)]);
             return Unit.Default;
         }

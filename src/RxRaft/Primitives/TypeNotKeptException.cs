@@ -15,7 +15,8 @@ internal sealed class TypeNotKeptException(Type type, Exception? cause = null) :
         _ => $"the type {FormatName(type)}: {DescribeListing(type)}, in a C# project that references RxRaft",
     };
 
-    private static string FormatName(Type type)
+    /// <summary>Returns the name of a type as in C#, without its namespace.</summary>
+    public static string FormatName(Type type)
     {
         if (type.IsArray) return $"{FormatName(type.GetElementType()!)}[]";
 

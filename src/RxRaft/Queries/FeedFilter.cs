@@ -47,26 +47,28 @@ public sealed class FeedFilter<TState, TCommand, TResult, TArgument> : RaftQuery
         getKeys = (command, result) => ChangeKey.From(keys(command, result));
     }
 
-    /// <summary>Converts the argument. By default JSON.</summary>
-    public ISerializer<TArgument> ArgumentSerializer { get; init; } =
-        new SystemTextJsonSerializer<TArgument>(FallbackContracts.QueryOptions);
+    /// <summary>Converts the argument. By default null: it is JSON with the options of the state machine.</summary>
+    public ISerializer<TArgument>? ArgumentSerializer { get; init; }
 
     internal override Type StateType => typeof(TState);
 
-    internal override void RequireContracts() => RequireContract(ArgumentSerializer);
+    internal override void RequireSerializable(QuerySerializers serializers) => _ = serializers.ForArgument(this);
 
-    BoundFilter<TState, TCommand, TResult> IFeedFilter<TState, TCommand, TResult>.Bind(ReadOnlyMemory<byte> argument)
+    BoundFilter<TState, TCommand, TResult> IFeedFilter<TState, TCommand, TResult>.Bind(
+        ReadOnlyMemory<byte> argument, QuerySerializers serializers)
     {
-        var value = ArgumentSerializer.Deserialize(argument);
+        var serializer = serializers.ForArgument(this);
+        var value = serializer.Deserialize(argument);
         return new(state => selectState(state, value), (command, result) => includes(command, result, value))
         {
-            Keyed = getKeys is null ? null : (ChangeKey.CreateChecked(value, ArgumentSerializer.Deserialize(argument)), getKeys),
+            Keyed = getKeys is null ? null : (ChangeKey.CreateChecked(value, serializer.Deserialize(argument)), getKeys),
         };
     }
 
-    internal override Action<object?, IBufferWriter<byte>> BindWriter(ReadOnlyMemory<byte> argument) => throw RefuseAsQuery();
+    internal override Action<object?, IBufferWriter<byte>> BindWriter(ReadOnlyMemory<byte> argument, QuerySerializers serializers) =>
+        throw RefuseAsQuery();
 
-    internal override LiveResult BindResult(Fingerprint argument) => throw RefuseAsQuery();
+    internal override LiveResult BindResult(Fingerprint argument, QuerySerializers serializers) => throw RefuseAsQuery();
 
     private static InvalidOperationException RefuseAsQuery() => new("This is the name of a filter, which only a feed can use");
 }
@@ -78,5 +80,5 @@ internal interface IFeedFilter;
 internal interface IFeedFilter<TState, TCommand, TResult> : IFeedFilter
 {
     /// <summary>Reads an argument.</summary>
-    BoundFilter<TState, TCommand, TResult> Bind(ReadOnlyMemory<byte> argument);
+    BoundFilter<TState, TCommand, TResult> Bind(ReadOnlyMemory<byte> argument, QuerySerializers serializers);
 }

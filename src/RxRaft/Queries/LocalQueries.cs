@@ -27,7 +27,8 @@ internal sealed class LocalQueries<TState, TCommand, TResult>(
         RaftQuery<TState, TArgument, T> query, TArgument argument, Func<Task<(LogIndex Index, TState State)>> readState)
     {
         ArgumentNullException.ThrowIfNull(query);
-        return RunAsync(Serialize(query.ArgumentSerializer, argument));
+        query.RequireSerializable(table.Serializers);
+        return RunAsync(Serialize(table.Serializers.ForArgument(query), argument));
 
         async Task<(LogIndex, T)> RunAsync(ReadOnlyMemory<byte> bytes)
         {
@@ -41,8 +42,9 @@ internal sealed class LocalQueries<TState, TCommand, TResult>(
     public IObservable<(LogIndex Index, T Result)> Observe<TArgument, T>(RaftQuery<TState, TArgument, T> query, TArgument argument)
     {
         ArgumentNullException.ThrowIfNull(query);
-        QueryTable<TState, TCommand, TResult>.RequireOwnCommands(query);
-        var call = new QueryCall(query.Name, Serialize(query.ArgumentSerializer, argument), query);
+        query.RequireSerializable(table.Serializers);
+        table.RequireOwnCommands(query);
+        var call = new QueryCall(query.Name, Serialize(table.Serializers.ForArgument(query), argument), query);
         return Observe(query, () => table.Find(call), call.Argument)
             .DistinctUntilChanged(value => value.Fingerprint)
             .Select(CreateReader(query));
@@ -59,7 +61,7 @@ internal sealed class LocalQueries<TState, TCommand, TResult>(
         FeedFilter<TState, TCommand, TResult, TArgument> filter, TArgument argument)
     {
         ArgumentNullException.ThrowIfNull(filter);
-        var call = new QueryCall(filter.Name, Serialize(filter.ArgumentSerializer, argument), filter);
+        var call = new QueryCall(filter.Name, Serialize(table.Serializers.ForArgument(filter), argument), filter);
         return () => GetOrThrow(table.BindFilter(call));
     }
 
@@ -121,7 +123,7 @@ internal sealed class LocalQueries<TState, TCommand, TResult>(
     }
 
     private T ReadResult<TArgument, T>(RaftQuery<TState, TArgument, T> query, ReadOnlyMemory<byte> bytes) =>
-        Run(query, () => query.ResultSerializer.Deserialize(bytes));
+        Run(query, () => table.Serializers.ForResult(query).Deserialize(bytes));
 
     private T Run<T>(RaftQuery query, Func<T> codeOfUser)
     {

@@ -1,18 +1,22 @@
 using System.Buffers;
 using System.Collections.Generic;
+using System.Linq;
 using Rejected = RxRaft.Protocol.RequestOutcome.Rejected;
 
 namespace RxRaft;
 
 /// <summary>The queries and filters of one state machine at a node, for its local and its remote callers. Thread-safe.</summary>
-internal sealed class QueryTable<TState, TCommand, TResult>(NodeId node)
+internal sealed class QueryTable<TState, TCommand, TResult>(NodeId node, IStateMachine<TState, TCommand, TResult> stateMachine)
 {
+    private readonly CommandTable<TState>? typedCommands = CommandTable<TState>.Find(stateMachine);
     private volatile Dictionary<string, RaftQuery>? offered;
 
     public NodeId Node => node;
 
+    public QuerySerializers Serializers { get; } = QuerySerializers.Of(stateMachine);
+
     /// <summary>Accepts only these queries and filters from now on.</summary>
-    /// <exception cref="ArgumentException">Two have one name, or one is for other types or lacks a JSON contract.</exception>
+    /// <exception cref="ArgumentException">Two have one name, or one is for other types or cannot be serialized.</exception>
     public void Offer(IEnumerable<RaftQuery> queries)
     {
         var byName = new Dictionary<string, RaftQuery>();
@@ -23,7 +27,7 @@ internal sealed class QueryTable<TState, TCommand, TResult>(NodeId node)
             if (query is IFeedFilter and not IFeedFilter<TState, TCommand, TResult>)
                 throw new ArgumentException($"The filter '{query.Name}' is for other types than those of the state machine");
             RequireOwnCommands(query);
-            query.RequireContracts();
+            query.RequireSerializable(Serializers);
             if (!byName.TryAdd(query.Name, query)) throw new ArgumentException($"Two queries have the name '{query.Name}': rename one");
         }
 
@@ -31,20 +35,26 @@ internal sealed class QueryTable<TState, TCommand, TResult>(NodeId node)
     }
 
     /// <exception cref="ArgumentException">The query declares a type that no command or result can have.</exception>
-    public static void RequireOwnCommands(RaftQuery query)
+    public void RequireOwnCommands(RaftQuery query)
     {
         foreach (var rule in query.Rules.OfType<ChangeRule.OfCommands>())
         {
-            Require(rule.CommandType, typeof(TCommand), "commands");
-            Require(rule.ResultType, typeof(TResult), "results of commands");
+            var typed = typedCommands?.Kinds.Where(kind => kind.Type.IsAssignableTo(rule.CommandType)).ToList() ?? [];
+            if (typed is []) Require(rule.CommandType, [typeof(TCommand)], "commands");
+            if (rule.ResultType == typeof(TResult)) continue;
+
+            Require(rule.ResultType, typed is [] ? [typeof(TResult)] : [.. typed.Select(kind => kind.ResultType)], "results of commands");
         }
 
-        void Require(Type declared, Type actual, string subject)
+        void Require(Type declared, Type[] actual, string subject)
         {
-            var mayImplement = declared.IsInterface && !actual.IsSealed;
-            if (!declared.IsAssignableTo(actual) && !declared.IsAssignableFrom(actual) && !mayImplement)
-                throw new ArgumentException($"ChangedBy of the query '{query.Name}' takes a {declared}, but the {subject} are {actual}");
+            if (!actual.Any(type => MayOverlap(declared, type)))
+                throw new ArgumentException($"ChangedBy of the query '{query.Name}' takes a {declared}, "
+                    + $"but the {subject} are {string.Join(" or ", actual.Distinct())}");
         }
+
+        static bool MayOverlap(Type declared, Type actual) =>
+            declared.IsAssignableTo(actual) || declared.IsAssignableFrom(actual) || (declared.IsInterface && !actual.IsSealed);
     }
 
     public Either<Rejected, RaftQuery> Find(QueryCall call) =>
@@ -55,17 +65,17 @@ internal sealed class QueryTable<TState, TCommand, TResult>(NodeId node)
 
     /// <summary>Reads an argument, for its observers.</summary>
     public Either<Rejected, LiveResult> BindResult(RaftQuery query, Fingerprint argument) =>
-        Bind(query, argument, static (query, argument) => query.BindResult(argument));
+        Bind(query, argument, (query, argument) => query.BindResult(argument, Serializers));
 
     /// <summary>Reads an argument, and returns a function that writes the result for a state.</summary>
     public Either<Rejected, Action<object?, IBufferWriter<byte>>> BindQuery(QueryCall call) =>
-        Bind(call, static (query, argument) => query.BindWriter(argument));
+        Bind(call, (query, argument) => query.BindWriter(argument, Serializers));
 
     /// <summary>Reads an argument. If a function of the filter fails later, it throws a <see cref="RaftRequestException"/>.</summary>
     public Either<Rejected, BoundFilter<TState, TCommand, TResult>> BindFilter(QueryCall call) => Bind(call, (query, argument) =>
     {
         var filter = query as IFeedFilter<TState, TCommand, TResult> ?? throw new InvalidOperationException("It is not a filter");
-        var bound = filter.Bind(argument);
+        var bound = filter.Bind(argument, Serializers);
         var includes = ((TCommand Command, TResult Result) applied) => bound.Includes(applied.Command, applied.Result);
         return bound with
         {

@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Collections.Generic;
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
-using System.Text.Json;
 
 namespace RxRaft;
 
@@ -24,24 +23,14 @@ public abstract class RaftQuery
     /// <summary>What <c>ChangedBy</c> has declared. Without a rule, every new state may change every result.</summary>
     internal ImmutableArray<ChangeRule> Rules { get; private protected set; } = [];
 
-    /// <exception cref="ArgumentException">The argument or the result has no JSON contract.</exception>
-    internal abstract void RequireContracts();
-
-    private protected void RequireContract<T>(ISerializer<T> serializer)
-    {
-        if (JsonSerializer.IsReflectionEnabledByDefault) return;
-
-        if (serializer is SystemTextJsonSerializer<T> json && !json.Options.TryGetTypeInfo(typeof(T), out _))
-            throw new ArgumentException(
-                $"The query '{Name}' lacks a JSON contract: {TypeNotKeptException.DescribeListing(typeof(T))} "
-                + "that is not private, and sets neither UseStringEnumConverter nor GenerationMode.Serialization");
-    }
+    /// <exception cref="ArgumentException">JSON would lose a part of the argument or of the result.</exception>
+    internal abstract void RequireSerializable(QuerySerializers serializers);
 
     /// <summary>Reads an argument, for an observer.</summary>
-    internal abstract LiveResult BindResult(Fingerprint argument);
+    internal abstract LiveResult BindResult(Fingerprint argument, QuerySerializers serializers);
 
     /// <summary>Reads an argument, and returns a function that writes the result for a state.</summary>
-    internal abstract Action<object?, IBufferWriter<byte>> BindWriter(ReadOnlyMemory<byte> argument);
+    internal abstract Action<object?, IBufferWriter<byte>> BindWriter(ReadOnlyMemory<byte> argument, QuerySerializers serializers);
 }
 
 /// <summary>A named function of the state. Nodes and clients share its definition; only the argument and the result are sent.</summary>
@@ -67,12 +56,11 @@ public class RaftQuery<TState, TArgument, TResult> : RaftQuery
     /// <summary>Defines the query without a name, which reads the whole state.</summary>
     internal RaftQuery(Func<TState, TArgument, TResult> read) : base("") => Read = read;
 
-    /// <summary>Converts the argument. By default JSON.</summary>
-    public ISerializer<TArgument> ArgumentSerializer { get; init; } =
-        new SystemTextJsonSerializer<TArgument>(FallbackContracts.QueryOptions);
+    /// <summary>Converts the argument. By default null: it is JSON with the options of the state machine.</summary>
+    public ISerializer<TArgument>? ArgumentSerializer { get; init; }
 
-    /// <summary>Converts the result. By default JSON.</summary>
-    public ISerializer<TResult> ResultSerializer { get; init; } = new SystemTextJsonSerializer<TResult>(FallbackContracts.QueryOptions);
+    /// <summary>Converts the result. By default null: it is JSON with the options of the state machine.</summary>
+    public ISerializer<TResult>? ResultSerializer { get; init; }
 
     internal override Type StateType => typeof(TState);
 
@@ -162,16 +150,16 @@ public class RaftQuery<TState, TArgument, TResult> : RaftQuery
         return Add(ChangeRule.ForStates(keys), keyOf);
     }
 
-    internal override void RequireContracts()
+    internal override void RequireSerializable(QuerySerializers serializers)
     {
-        RequireContract(ArgumentSerializer);
-        RequireContract(ResultSerializer);
+        _ = serializers.ForArgument(this);
+        _ = serializers.ForResult(this);
     }
 
-    internal override LiveResult BindResult(Fingerprint argument)
+    internal override LiveResult BindResult(Fingerprint argument, QuerySerializers serializers)
     {
-        var value = ArgumentSerializer.Deserialize(argument.Bytes);
-        var copy = Rules is [] ? value : ArgumentSerializer.Deserialize(argument.Bytes);
+        var value = serializers.ForArgument(this).Deserialize(argument.Bytes);
+        var copy = Rules is [] ? value : serializers.ForArgument(this).Deserialize(argument.Bytes);
         var keys = new List<ChangeKey>(Rules.Length);
         foreach (var rule in Rules)
         {
@@ -179,13 +167,17 @@ public class RaftQuery<TState, TArgument, TResult> : RaftQuery
             if (!keys.Contains(key)) keys.Add(key);
         }
 
-        return new LiveResult<TState, TArgument, TResult>(this, value) { Argument = argument, Keys = [.. keys] };
+        return new LiveResult<TState, TArgument, TResult>(Read, value, serializers.ForResult(this))
+        {
+            Argument = argument,
+            Keys = [.. keys],
+        };
     }
 
-    internal override Action<object?, IBufferWriter<byte>> BindWriter(ReadOnlyMemory<byte> argument)
+    internal override Action<object?, IBufferWriter<byte>> BindWriter(ReadOnlyMemory<byte> argument, QuerySerializers serializers)
     {
-        var value = ArgumentSerializer.Deserialize(argument);
-        return (state, writer) => ResultSerializer.Serialize(Read((TState)state!, value), writer);
+        var value = serializers.ForArgument(this).Deserialize(argument);
+        return (state, writer) => serializers.ForResult(this).Serialize(Read((TState)state!, value), writer);
     }
 
     private RaftQuery<TState, TArgument, TResult> Add<TKey>(ChangeRule rule, Func<TArgument, TKey> keyOf)

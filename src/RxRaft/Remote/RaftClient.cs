@@ -17,8 +17,13 @@ public static class RaftClient
         RaftClientOptions options, IStateMachine<TState, TCommand, TResult> stateMachine)
     {
         ArgumentNullException.ThrowIfNull(stateMachine);
-        return new(new RequestSender(Validate(options), ClientVersion.Of(stateMachine)), stateMachine);
+        return Create(new RequestSender(Validate(options), ClientVersion.Of(stateMachine)), stateMachine);
     }
+
+    /// <inheritdoc cref="Connect{TState, TCommand, TResult}"/>
+    public static RaftClient<TState> Connect<TState>(
+        RaftClientOptions options, IStateMachine<TState, ICommand<TState>, RaftResult> stateMachine) =>
+        (RaftClient<TState>)Connect<TState, ICommand<TState>, RaftResult>(options, stateMachine);
 
     /// <summary>Creates a client of one part, with connections of its own. It need not know the main state machine.</summary>
     /// <param name="options">The cluster and its addresses.</param>
@@ -29,12 +34,23 @@ public static class RaftClient
     {
         var wirePart = Encode(part);
         var version = ClientVersion.Of(NoStateMachine.Instance) with { Parts = [part.Support] };
-        return new(new RequestSender(Validate(options), version) { Part = wirePart }, part.StateMachine);
+        return Create(new RequestSender(Validate(options), version) { Part = wirePart }, part.StateMachine);
     }
+
+    /// <inheritdoc cref="ConnectToPart{TState, TCommand, TResult}"/>
+    public static RaftClient<TState> ConnectToPart<TState>(
+        RaftClientOptions options, RaftPart<TState, ICommand<TState>, RaftResult> part) =>
+        (RaftClient<TState>)ConnectToPart<TState, ICommand<TState>, RaftResult>(options, part);
+
+    /// <summary>Creates a client of the class that suits a state machine.</summary>
+    internal static RaftClient<TState, TCommand, TResult> Create<TState, TCommand, TResult>(
+        RequestSender sender, IStateMachine<TState, TCommand, TResult> stateMachine) => TypedCommands.AreUsedBy<TState, TCommand, TResult>()
+        ? (RaftClient<TState, TCommand, TResult>)(object)new RaftClient<TState>(sender, stateMachine.AsTyped())
+        : new(sender, stateMachine);
 
     /// <summary>Creates a client of a part, on the connections of another client.</summary>
     internal static RaftClient<TState, TCommand, TResult> ForPart<TState, TCommand, TResult>(
-        RequestSender sender, RaftPart<TState, TCommand, TResult> part) => new(sender.ForPart(Encode(part)), part.StateMachine);
+        RequestSender sender, RaftPart<TState, TCommand, TResult> part) => Create(sender.ForPart(Encode(part)), part.StateMachine);
 
     private static Wire.Part Encode<TState, TCommand, TResult>(RaftPart<TState, TCommand, TResult> part)
     {
@@ -60,10 +76,11 @@ public static class RaftClient
 /// skips the JSON members that it does not know. Any request may be rejected with <see cref="RejectionCause.ClientTooOld"/> or
 /// <see cref="RejectionCause.UnsupportedFeatureLevel"/>. A query whose result it cannot read has <see cref="RejectionCause.QueryFailed"/>.
 /// </remarks>
-public sealed class RaftClient<TState, TCommand, TResult> : IRaftClient<TState, TCommand, TResult>, IStreamContext, IAsyncDisposable
+public class RaftClient<TState, TCommand, TResult> : IRaftClient<TState, TCommand, TResult>, IStreamContext, IAsyncDisposable
 {
     private readonly RequestSender sender;
     private readonly IStateMachine<TState, TCommand, TResult> stateMachine;
+    private readonly QuerySerializers serializers;
     private readonly CommandProposer<TCommand, TResult> client;
     private readonly RemoteFeed<TState, TCommand, TResult> feed;
     private readonly CommandStreams<TCommand, TResult> streams;
@@ -74,6 +91,7 @@ public sealed class RaftClient<TState, TCommand, TResult> : IRaftClient<TState, 
     {
         (this.sender, this.stateMachine) = (sender, stateMachine);
         var channel = new RemoteChannel<TState, TCommand, TResult>(sender, stateMachine);
+        serializers = QuerySerializers.Of(stateMachine);
         client = new(channel);
         streams = new(channel);
         feed = new(sender, stateMachine);
@@ -133,25 +151,29 @@ public sealed class RaftClient<TState, TCommand, TResult> : IRaftClient<TState, 
         return (IRaftClient<TPartState, TPartCommand, TPartResult>)found;
     }
 
+    /// <inheritdoc cref="GetPart{TPartState, TCommand, TResult}"/>
+    public IRaftClient<TPartState> GetPart<TPartState>(RaftPart<TPartState, ICommand<TPartState>, RaftResult> part) =>
+        (IRaftClient<TPartState>)GetPart<TPartState, ICommand<TPartState>, RaftResult>(part);
+
     /// <inheritdoc/>
     /// <remarks>
     /// The task completes without the thread pool, also after retries and reconnections. Code after the <c>await</c> runs on the pool,
     /// or in its own context.
     /// </remarks>
     public Task<TResult> ProposeAsync(TCommand command, CancellationToken cancellationToken = default) =>
-        Propose(command, idempotencyKey: null, cancellationToken);
+        Propose(command, key: null, CommandProposer<TCommand, TResult>.WholeResult, cancellationToken);
 
     /// <inheritdoc/>
     public Task<TResult> ProposeAsync(TCommand command, string idempotencyKey, CancellationToken cancellationToken = default)
     {
         CommandKey.ThrowIfInvalid(idempotencyKey);
-        return Propose(command, idempotencyKey, cancellationToken);
+        return Propose(command, idempotencyKey, CommandProposer<TCommand, TResult>.WholeResult, cancellationToken);
     }
 
     /// <inheritdoc/>
     public Task<T> ReadAsync<TArgument, T>(
         RaftQuery<TState, TArgument, T> query, TArgument argument, CancellationToken cancellationToken = default) =>
-        ReadAsync(Encode(query, argument), query.ResultSerializer, cancellationToken);
+        ReadAsync(Encode(query, argument), serializers.ForResult(query), cancellationToken);
 
     /// <inheritdoc/>
     public Task<TState> ReadStateAsync(CancellationToken cancellationToken = default) =>
@@ -161,12 +183,12 @@ public sealed class RaftClient<TState, TCommand, TResult> : IRaftClient<TState, 
     public Task<(LogIndex Index, T Result)> ReadStaleAsync<TArgument, T>(
         RaftQuery<TState, TArgument, T> query, TArgument argument, CancellationToken cancellationToken = default) =>
         sender.ReadAsync(
-            new() { ReadStale = Encode(query, argument) }, reply => Decode(reply.Value, query.ResultSerializer), cancellationToken);
+            new() { ReadStale = Encode(query, argument) }, reply => Decode(reply.Value, serializers.ForResult(query)), cancellationToken);
 
     /// <inheritdoc/>
     /// <remarks>A value is repeated if only members have changed that this client does not know.</remarks>
     public IObservable<(LogIndex Index, T Result)> Observe<TArgument, T>(RaftQuery<TState, TArgument, T> query, TArgument argument) =>
-        Observe(Encode(query, argument), query.ResultSerializer);
+        Observe(Encode(query, argument), serializers.ForResult(query));
 
     /// <inheritdoc/>
     /// <remarks>
@@ -208,6 +230,7 @@ public sealed class RaftClient<TState, TCommand, TResult> : IRaftClient<TState, 
     void IStreamContext.ReportFailure(string stream, Exception failure) => sender.ReportObserverFailure(stream, failure);
 
     /// <summary>Ends all requests and observations, and closes the connections.</summary>
+    [System.Diagnostics.CodeAnalysis.SuppressMessage("Usage", "CA1816", Justification = "No derived class has a finalizer")]
     public ValueTask DisposeAsync() => sender.DisposeAsync();
 
     /// <summary>Makes one attempt to renew leases. Its task completes on the client's loop, so it does not need the thread pool.</summary>
@@ -230,24 +253,26 @@ public sealed class RaftClient<TState, TCommand, TResult> : IRaftClient<TState, 
     private Wire.Query Encode<TArgument, T>(RaftQuery<TState, TArgument, T> query, TArgument argument)
     {
         ArgumentNullException.ThrowIfNull(query);
+        query.RequireSerializable(serializers);
         if (sender.Part is null) sender.Options.OnQuery?.Invoke(query);
-        return new() { Name = query.Name, Argument = query.ArgumentSerializer.ToByteString(argument, nameof(argument)) };
+        return new() { Name = query.Name, Argument = serializers.ForArgument(query).ToByteString(argument, nameof(argument)) };
     }
 
     private Wire.Query Encode<TArgument>(FeedFilter<TState, TCommand, TResult, TArgument> filter, TArgument argument)
     {
         ArgumentNullException.ThrowIfNull(filter);
         if (sender.Part is null) sender.Options.OnQuery?.Invoke(filter);
-        return new() { Name = filter.Name, Argument = filter.ArgumentSerializer.ToByteString(argument, nameof(argument)) };
+        return new() { Name = filter.Name, Argument = serializers.ForArgument(filter).ToByteString(argument, nameof(argument)) };
     }
 
     private static (LogIndex Index, T Result) Decode<T>(Wire.Value value, ISerializer<T> serializer) =>
         (new(value.Index), serializer.ReadAnswer(value.Value_.Memory));
 
-    private Task<TResult> Propose(TCommand command, string? idempotencyKey, CancellationToken cancellationToken)
+    private protected Task<T> Propose<T>(
+        TCommand command, string? key, Func<TCommand, TResult, T> select, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(command);
-        return client.Propose(command, idempotencyKey, cancellationToken);
+        return client.Propose(command, key, select, cancellationToken);
     }
 
     private Task<T> ReadAsync<T>(Wire.Query query, ISerializer<T> serializer, CancellationToken cancellationToken) =>

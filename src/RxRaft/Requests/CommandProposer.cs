@@ -7,7 +7,7 @@ namespace RxRaft;
 /// <remarks>
 /// §6.3: every attempt of a command has the same number in the client's session, so the cluster applies only one.
 /// <para>
-/// All calls take one path: <see cref="Attempt"/>, the channel, <see cref="Call.OnOutcome"/>, and after a backoff the same again.
+/// All calls take one path: <see cref="Attempt"/>, the channel, <see cref="Call{T}.OnOutcome"/>, and after a backoff the same again.
 /// It is not a loop in an async method, because with 1,024 callers the overhead of that method cost a third of the throughput.
 /// </para>
 /// </remarks>
@@ -19,10 +19,15 @@ internal sealed class CommandProposer<TCommand, TResult>(ICommandChannel<TComman
     private volatile ClientSession? session;
     private (Task<RequestOutcome<ClientSession>> Attempt, Deadline Deadline)? opening;
 
-    /// <summary>Proposes a command, and returns its result.</summary>
-    public Task<TResult> Propose(TCommand value, string? idempotencyKey, CancellationToken cancellationToken)
+    /// <summary>Selects the result as it is.</summary>
+    public static Func<TCommand, TResult, TResult> WholeResult { get; } = static (_, result) => result;
+
+    /// <summary>Proposes a command, and returns what a function selects of its result.</summary>
+    /// <param name="select">Must be quick. It may throw only an <see cref="ArgumentException"/>, which the caller gets.</param>
+    public Task<T> Propose<T>(
+        TCommand value, string? idempotencyKey, Func<TCommand, TResult, T> select, CancellationToken cancellationToken)
     {
-        var call = new Call(this) { CancellationToken = cancellationToken };
+        var call = new Call<T>(this, value, select) { CancellationToken = cancellationToken };
         Start(call, value, idempotencyKey);
         return call.Result;
     }
@@ -114,12 +119,13 @@ internal sealed class CommandProposer<TCommand, TResult>(ICommandChannel<TComman
     }
 
     /// <summary>One call of <see cref="Propose"/>.</summary>
-    private sealed class Call(CommandProposer<TCommand, TResult> client) : ClientCommand<TResult>
+    private sealed class Call<T>(CommandProposer<TCommand, TResult> client, TCommand value, Func<TCommand, TResult, T> select)
+        : ClientCommand<TResult>
     {
-        private readonly TaskCompletionSource<TResult> completion = new(client.requests.CallerTaskOptions);
+        private readonly TaskCompletionSource<T> completion = new(client.requests.CallerTaskOptions);
         private int failures;
 
-        public Task<TResult> Result => completion.Task;
+        public Task<T> Result => completion.Task;
 
         public override void OnOutcome(RequestOutcome<TResult> outcome)
         {
@@ -127,7 +133,7 @@ internal sealed class CommandProposer<TCommand, TResult>(ICommandChannel<TComman
             {
                 client.MarkSessionUsed(this);
                 LeaveSession();
-                completion.SetResult(outcome.GetResult());
+                Complete(outcome.GetResult());
                 return;
             }
 
@@ -145,6 +151,18 @@ internal sealed class CommandProposer<TCommand, TResult>(ICommandChannel<TComman
                 failure = RaftRequestException.ForRejectedRetry(rejected);
             LeaveSession();
             completion.SetFailure(failure);
+        }
+
+        private void Complete(TResult result)
+        {
+            try
+            {
+                completion.SetResult(select(value, result));
+            }
+            catch (ArgumentException failure)
+            {
+                completion.SetException(failure);
+            }
         }
     }
 

@@ -23,7 +23,7 @@ public sealed record RaftNodeOptions : CommonNodeOptions
     public ClusterConfiguration? InitialConfiguration { get; init; }
 
     /// <summary>Further state machines in the same log: at most 16, in any order. By default none.</summary>
-    /// <remarks>Use one with <see cref="RaftNode.GetPart"/>. A node must have every part that was ever active in its cluster.</remarks>
+    /// <remarks>Use one with <c>GetPart</c>. A node must have every part that was ever active in its cluster.</remarks>
     public IReadOnlyList<RaftPart> Parts { get; init; } = [];
 
     /// <summary>

@@ -90,7 +90,7 @@ internal sealed class QueryHandler<TState, TCommand, TResult>(
 
         var name = query.Name;
         return name is ""
-            ? CreateReader(WholeState.BindWriter(default))
+            ? CreateReader(WholeState.BindWriter(default, node.Queries.Serializers))
             : node.Queries.BindQuery(new(name, query.Argument.Memory)).Map(CreateReader);
 
         Func<Reply> CreateReader(Action<object?, IBufferWriter<byte>> write) => () => ReadLatest(name, write, client);

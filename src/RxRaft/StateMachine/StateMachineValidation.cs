@@ -34,7 +34,11 @@ internal static class StateMachineValidation
         if (stateMachine.AllowsMutableTypes) return;
 
         string[] problems =
-            [.. MutableTypes.FindProblems(typeof(TState), "state"), .. MutableTypes.FindProblems(typeof(TResult), "result")];
+        [
+            .. MutableTypes.FindProblems(typeof(TState), "state"),
+            .. MutableTypes.FindProblems(typeof(TResult), "result"),
+            .. GetCommands(stateMachine).SelectMany(kind => MutableTypes.FindProblems(kind.ResultType, $"(result as {kind.Name})")),
+        ];
         if (problems.Length == 0) return;
 
         var modifiers = stateMachine is JsonStateMachine<TState, TCommand, TResult> ? "public override" : "public";
@@ -62,6 +66,12 @@ internal static class StateMachineValidation
     public static void RequireSerializableState<TState, TCommand, TResult>(
         this IStateMachine<TState, TCommand, TResult> stateMachine)
     {
+        var application = StateMachineOptions.FindAssemblies(stateMachine.GetType(), typeof(TState));
+        IReadOnlyList<string> FindProblems<T>(ISerializer<T> serializer, string name, bool isSeenByApply) =>
+            serializer is SystemTextJsonSerializer<T> json
+                ? JsonContractCheck.FindProblems(typeof(T), json.Options, name, isSeenByApply, application)
+                : [];
+
         string[] problems =
         [
             .. FindProblems(stateMachine.StateSerializer, "state", isSeenByApply: true),
@@ -71,7 +81,8 @@ internal static class StateMachineValidation
         if (problems.Length == 0) problems = [.. FindUnlistedCommands(stateMachine)];
         if (problems.Length > 0)
             throw new ArgumentException(
-                $"{stateMachine.GetType().Name} cannot be replicated as JSON: {string.Join("; ", problems)}", nameof(stateMachine));
+                $"{stateMachine.GetType().Name} cannot be replicated as JSON: {JsonContractCheck.Describe(problems)}",
+                nameof(stateMachine));
 
         try
         {
@@ -87,19 +98,24 @@ internal static class StateMachineValidation
         }
     }
 
-    /// <exception cref="ArgumentException">The state machine has no feature level.</exception>
+    /// <exception cref="ArgumentException">The state machine has no feature level, or not that of a command.</exception>
     public static void RequireValidFeatureLevels<TState, TCommand, TResult>(this IStateMachine<TState, TCommand, TResult> stateMachine)
     {
         var (min, max) = (stateMachine.MinFeatureLevel, stateMachine.MaxFeatureLevel);
         if (min < 1 || min > max)
             throw new ArgumentException($"MinFeatureLevel is {min}: it must be from 1 to MaxFeatureLevel, {max}", nameof(stateMachine));
+        if (GetCommands(stateMachine).FirstOrDefault(kind => kind.FeatureLevel > max) is { } command)
+            throw new ArgumentException(
+                $"{command.Type.Name} needs feature level {command.FeatureLevel}, but MaxFeatureLevel is {max}: raise it",
+                nameof(stateMachine));
     }
 
     /// <summary>Finds a type that is not kept now, and not when the first value has it.</summary>
     private static void InspectAllTypes<TState, TCommand, TResult>(this IStateMachine<TState, TCommand, TResult> machine)
     {
         var compared = machine.GetComparedValue(machine.InitialState)?.GetType() ?? typeof(TState);
-        Type[] roots = [typeof(TState), typeof(TCommand), typeof(TResult), compared];
+        var ofCommands = GetCommands(machine).SelectMany(kind => new[] { kind.Type, kind.ResultType });
+        Type[] roots = [typeof(TState), typeof(TCommand), typeof(TResult), compared, .. ofCommands];
         var types = roots.SelectMany(SchemaDigest.FindTypes).ToList();
         if (ImplicitTypeClasses.FindProblems(types, machine.GetType().Assembly).FirstOrDefault() is { } problem)
             throw new ArgumentException(problem);
@@ -114,6 +130,6 @@ internal static class StateMachineValidation
             ? JsonContractCheck.FindUnlistedTypes(typeof(TCommand), json.Options, "command", machine.GetType().Assembly)
             : [];
 
-    private static IReadOnlyList<string> FindProblems<T>(ISerializer<T> serializer, string name, bool isSeenByApply) =>
-        serializer is SystemTextJsonSerializer<T> json ? JsonContractCheck.FindProblems(typeof(T), json.Options, name, isSeenByApply) : [];
+    private static IEnumerable<CommandKind<TState>> GetCommands<TState, TCommand, TResult>(
+        IStateMachine<TState, TCommand, TResult> machine) => CommandTable<TState>.Find(machine)?.Kinds ?? [];
 }

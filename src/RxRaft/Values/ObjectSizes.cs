@@ -6,6 +6,7 @@ using System.Linq;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using LanguageExt.Common;
 
 namespace RxRaft;
 
@@ -79,6 +80,12 @@ internal sealed class ObjectSizes
     [DynamicDependency(DynamicallyAccessedMemberTypes.NonPublicFields, typeof(ArraySegment<>))]
     [DynamicDependency(DynamicallyAccessedMemberTypes.NonPublicFields, typeof(List<>))]
     [DynamicDependency(DynamicallyAccessedMemberTypes.NonPublicFields, typeof(JsonDocument))]
+    [DynamicDependency(DynamicallyAccessedMemberTypes.NonPublicFields, typeof(Either<,>))]
+    [DynamicDependency(DynamicallyAccessedMemberTypes.NonPublicFields, typeof(Fin<>))]
+    [DynamicDependency(DynamicallyAccessedMemberTypes.NonPublicFields, typeof(Validation<,>))]
+    [DynamicDependency(DynamicallyAccessedMemberTypes.NonPublicFields, typeof(Expected))]
+    [DynamicDependency(DynamicallyAccessedMemberTypes.NonPublicFields, typeof(Exceptional))]
+    [DynamicDependency(DynamicallyAccessedMemberTypes.NonPublicFields, typeof(ManyErrors))]
     private static Layout CreateLayout(Type type)
     {
         if (type.GetElementType() is { } element) return new(GetSlotBytes(element), [], CanRefer(element), element.IsValueType);
@@ -93,6 +100,7 @@ internal sealed class ObjectSizes
 
     private static bool HasHiddenItems(Type? type) => type is not null && type != typeof(string) && type.IsAssignableTo(typeof(IEnumerable))
         && !ValueShape.IsOneOf(type, typeof(ImmutableArray<>), typeof(ArraySegment<>), typeof(List<>))
+        && !ValueShape.IsOneOf(type, typeof(Either<,>), typeof(Fin<>), typeof(Validation<,>))
         && !type.IsAssignableTo(typeof(IEnumerator))        // a query or an iterator would run the application's code
         && (CollectionKind.IsOfLibrary(type) || HasHiddenItems(type.BaseType));
 

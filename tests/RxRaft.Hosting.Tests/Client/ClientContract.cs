@@ -18,7 +18,7 @@ public abstract class ClientContract : IDisposable
 {
     private static readonly TimeSpan MaxWait = ServingCluster.MaxWait;
     private static readonly RaftQuery<Arr<string>, int> Count = new("count", lines => lines.Count);
-    private static readonly RaftQuery<Arr<string>, Type> Unserializable = new("type", lines => lines.GetType());
+    private static readonly RaftQuery<Arr<string>, double> Unserializable = new("ratio", _ => double.NaN);
     private static readonly RaftQuery<Arr<string>, int> Faulty = new("faulty", _ => throw new FormatException("out of paper"));
     private static readonly RaftQuery<Arr<string>, char, string[]> Find =
         new("find", (lines, first) => [.. lines.Filter(line => line[0] == first)]);
@@ -164,7 +164,7 @@ public abstract class ClientContract : IDisposable
         await Start();
 
         await AssertRejected(RejectionCause.QueryFailed, "out of paper", client.ReadAsync(Faulty), client.Observe(Faulty).ToTask());
-        await AssertRejected(RejectionCause.QueryFailed, "the query 'type' has failed", client.ReadAsync(Unserializable));
+        await AssertRejected(RejectionCause.QueryFailed, "the query 'ratio' has failed", client.ReadAsync(Unserializable));
     }
 
     [Theory]

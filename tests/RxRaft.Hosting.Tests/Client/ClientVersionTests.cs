@@ -127,9 +127,9 @@ public sealed class ClientVersionTests : IAsyncLifetime
     [Fact]
     public async Task Argument_that_cannot_be_serialized_is_named()
     {
-        var query = new RaftQuery<OldShop.Stock, Type, int>("type", (_, _) => 0);
+        var query = new RaftQuery<OldShop.Stock, double, int>("ratio", (_, _) => 0);
 
-        await Assert.ThrowsAsync<ArgumentException>("argument", () => cluster.Connect(new OldShop()).ReadAsync(query, typeof(int)));
+        await Assert.ThrowsAsync<ArgumentException>("argument", () => cluster.Connect(new OldShop()).ReadAsync(query, double.NaN));
     }
 
     [Fact]

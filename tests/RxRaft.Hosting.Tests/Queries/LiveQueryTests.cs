@@ -189,7 +189,11 @@ public sealed class LiveQueryTests : IDisposable
         var large = new RaftQuery<Wallets, int, string>("large", (all, id) => new('x', (6 << 20) + (int)Read(all, id)));
         var unsent = new UnsentValues();
         var values = Enumerable.Range(1, 4)
-            .Select(id => new LiveResult<Wallets, int, string>(large, id) { Argument = new([]), MaxFrameBytes = int.MaxValue })
+            .Select(id => new LiveResult<Wallets, int, string>(large.Read, id, new SystemTextJsonSerializer<string>())
+            {
+                Argument = new([]),
+                MaxFrameBytes = int.MaxValue,
+            })
             .Select(result => unsent.Add(result.Evaluate(new(1), node.LatestState.State, needsValue: true)!)).ToList();
         runs.Clear();
 

@@ -69,9 +69,9 @@ public sealed class SampledStateMachineTests
     [Fact]
     public void Command_that_is_read_back_differently_is_not_proposed()
     {
-        var node = development.Start(new DelegateStateMachine<int, (int, object)>(() => 0, (count, _) => count + 1));
+        var node = development.Start(new DelegateStateMachine<int, (int, string)>(() => 0, (count, _) => count + 1));
 
-        var loss = Assert.Throws<ArgumentException>(() => development.Await(node.ProposeAsync((1, 2))));
+        var loss = Assert.Throws<ArgumentException>(() => development.Await(node.ProposeAsync((1, "\uD83D"))));
 
         Assert.Matches("command.Item2 is read back with another value", loss.Message);
     }

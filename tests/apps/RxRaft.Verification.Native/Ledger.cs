@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 using LanguageExt;
+using LanguageExt.Common;
 
 namespace RxRaft.Verification.Native;
 
@@ -12,18 +13,45 @@ internal sealed record LedgerState(
 
 internal readonly record struct Summary(int Level, int SentReports);
 
-[JsonDerivedType(typeof(Deposit), "deposit"), JsonDerivedType(typeof(Report), "report"), JsonDerivedType(typeof(MarkSent), "sent")]
-internal abstract record LedgerCommand;
+internal sealed record Overdrawn(long Cents) : Expected("overdrawn", 402);
 
-internal sealed record Deposit(string Id, long Euros) : LedgerCommand;
+/// <summary>Only the result of a command has this type.</summary>
+internal readonly record struct Reported(int Count);
 
-internal sealed record Report : LedgerCommand;
-
-internal sealed record MarkSent(string Key) : LedgerCommand;
-
-/// <summary>The result of a deposit is its position in the list.</summary>
-internal sealed class Ledger(int version) : JsonStateMachine<LedgerState, LedgerCommand, int>(LedgerJson.Default.Options)
+/// <summary>Its result is its position in the list.</summary>
+[RaftCommand("deposit")]
+internal sealed record Deposit(string Id, long Euros) : ICommand<LedgerState, int>
 {
+    public (LedgerState, int) Apply(LedgerState state, ApplyContext context) => (state with
+    {
+        Bookings = state.Bookings.Add(new(Id, 100 * Euros)),
+        Mixture = state.Mixture.Add(state.Bookings.Count % 7, context.WallClock),
+        NextReport = state.NextReport ?? context.ElapsedTime + TimeSpan.FromSeconds(1),
+    }, state.Bookings.Count);
+}
+
+[RaftCommand("report")]
+internal readonly record struct Report(Either<string, TimeSpan> Cause) : ICommand<LedgerState, Either<Error, Reported>>
+{
+    public (LedgerState, Either<Error, Reported>) Apply(LedgerState state, ApplyContext context) =>
+        (state with { NextReport = null, Reports = state.Reports.Add(state.Bookings[^1], context) }, new Reported(state.Bookings.Count));
+}
+
+[RaftCommand("sent")]
+internal sealed record MarkSent(string Key) : ICommand<LedgerState, Unit>
+{
+    public (LedgerState, Unit) Apply(LedgerState state, ApplyContext context) => (state with
+    {
+        Reports = state.Reports.Remove(Key),
+        Summary = state.Summary with { SentReports = state.Summary.SentReports + 1 },
+    }, Unit.Default);
+}
+
+[JsonDerivedType(typeof(Overdrawn), "overdrawn")]
+internal sealed class Ledger(int version) : JsonStateMachine<LedgerState>(LedgerJson.Default.Options)
+{
+    public static readonly RaftQuery<LedgerState, Outcomes, Outcomes> Echo = new("echo", (_, outcomes) => outcomes);
+
     public static readonly RaftQuery<LedgerState, Summary> GetSummary = new("summary", state => state.Summary);
 
     public override LedgerState InitialState => new([], Mixture.Empty, NextReport: null, new("reports"), new(Level: 1, SentReports: 0));
@@ -33,27 +61,16 @@ internal sealed class Ledger(int version) : JsonStateMachine<LedgerState, Ledger
     public override LedgerState UpgradeState(LedgerState state, int featureLevel) =>
         state with { Summary = state.Summary with { Level = featureLevel } };
 
-    public override Option<Timer<LedgerCommand>> GetNextTimer(LedgerState state) =>
-        state.NextReport is { } due ? At(due, new Report()) : Prelude.None;
-
-    public override (LedgerState State, int Result) Apply(LedgerState state, LedgerCommand command, ApplyContext context) => (command switch
-    {
-        Deposit(var id, var euros) => state with
-        {
-            Bookings = state.Bookings.Add(new(id, 100 * euros)),
-            Mixture = state.Mixture.Add(state.Bookings.Count % 7, context.WallClock),
-            NextReport = state.NextReport ?? context.ElapsedTime + TimeSpan.FromSeconds(1),
-        },
-        MarkSent(var key) => state with
-        {
-            Reports = state.Reports.Remove(key),
-            Summary = state.Summary with { SentReports = state.Summary.SentReports + 1 },
-        },
-        _ => state with { NextReport = null, Reports = state.Reports.Add(state.Bookings[^1], context) },
-    }, state.Bookings.Count);
+    public override Option<Timer<ICommand<LedgerState>>> GetNextTimer(LedgerState state) =>
+        state.NextReport is { } due ? At(due, new Report(due)) : Prelude.None;
 }
 
 [JsonSerializable(typeof(LedgerState))]
-[JsonSerializable(typeof(LedgerCommand))]
+[JsonSerializable(typeof(Deposit))]
+[JsonSerializable(typeof(Report))]
+[JsonSerializable(typeof(Either<Error, Reported>))]
+[JsonSerializable(typeof(MarkSent))]
+[JsonSerializable(typeof(Unit))]
+[JsonSerializable(typeof(Overdrawn))]
 [JsonSerializable(typeof(bool))]        // for an endpoint
 internal sealed partial class LedgerJson : JsonSerializerContext;

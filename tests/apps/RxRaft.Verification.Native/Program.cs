@@ -3,8 +3,8 @@ using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Options;
 using RxRaft.DistributedLock;
 using RxRaft.Protocol;
-using Client = RxRaft.IRaftClient<RxRaft.Verification.Native.LedgerState, RxRaft.Verification.Native.LedgerCommand, int>;
-using Node = RxRaft.RaftNode<RxRaft.Verification.Native.LedgerState, RxRaft.Verification.Native.LedgerCommand, int>;
+using Client = RxRaft.IRaftClient<RxRaft.Verification.Native.LedgerState>;
+using Node = RxRaft.RaftNode<RxRaft.Verification.Native.LedgerState>;
 
 namespace RxRaft.Verification.Native;
 
@@ -17,16 +17,16 @@ internal static class Program
 
         var builder = WebApplication.CreateSlimBuilder(args);
         builder.Logging.AddFilter("Microsoft", LogLevel.Warning).AddSimpleConsole(format => format.SingleLine = true);
-        builder.Services.ConfigureHttpJsonOptions(json => json.SerializerOptions.TypeInfoResolverChain.Add(LedgerJson.Default));
         builder.Services.AddAuthorizationBuilder().AddPolicy("operators", policy => policy.RequireAssertion(context =>
             ((HttpContext)context.Resource!).Request.Headers.Authorization == $"Bearer {builder.Configuration["Token"]}"));
 
         var (section, ledger) = (builder.Configuration.GetSection("Raft"), new Ledger(builder.Configuration.GetValue("Version", 1)));
+        builder.Services.ConfigureHttpJsonOptions(json => json.SerializerOptions.AddConvertersOf(ledger));
         var isNode = section["Addresses:0"] is null;
         if (isNode)
         {
             builder.UseRaftEarlyStart();
-            builder.Services.AddRaft(section, ledger).ServeClients(Ledger.GetSummary).AddLeaderService<LeaderWork>()
+            builder.Services.AddRaft(section, ledger).ServeClients(Ledger.GetSummary, Ledger.Echo).AddLeaderService<LeaderWork>()
                 .AddOutbox<Booking, ReportSender>(state => state.Reports, key => new MarkSent(key))
                 .AddLocks().AddWorkers().AddSettings().AddJob<Closing>($"closing-{section["Id"]}", "* * * * * *");
         }
@@ -57,7 +57,9 @@ internal static class Program
     {
         app.MapHealthChecks("/ready");
         app.MapGet("/live", () => RuntimeFeature.IsDynamicCodeSupported ? "JIT" : "native");
-        app.MapPost("/bookings", (LedgerCommand command, string key, Client client) => client.ProposeAsync(command, key));
+        app.MapPost("/bookings", (Deposit deposit, string key, Client client) => client.ProposeAsync(deposit, key));
+        app.MapPost("/reports", (string key, Client client) => client.ProposeAsync(new Report("request"), key));
+        app.MapGet("/echo", (int number, Client client) => client.ReadAsync(Ledger.Echo, Outcomes.Create(number)));
         app.MapGet("/summary", (Client client) => client.ReadAsync(Ledger.GetSummary));
         app.MapGet("/observed", async (Client client) => (await client.Observe(Ledger.GetSummary).FirstAsync()).Result);
         app.MapGet("/limit", (IOptionsMonitor<OrderLimits> limits) => limits.CurrentValue.MaxItems);
@@ -66,7 +68,7 @@ internal static class Program
             await using var handle = await locks.CreateLock("invoices").AcquireAsync();
             return handle.FencingToken;
         });
-        app.MapRaftFeed<LedgerState, LedgerCommand, int>("/events", (state, _) => state.Summary, (applied, _) => applied.Command);
+        app.MapRaftFeed<LedgerState>("/events", (state, _) => state.Summary, (applied, _) => applied.Command);
     }
 
     private static void MapNode(WebApplication app)

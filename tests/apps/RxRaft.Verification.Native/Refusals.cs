@@ -33,7 +33,9 @@ internal static class Refusals
                 IsRefused(Keep(""), "add [JsonSerializable(typeof(Box<String>))]"),
                 IsRefused(Keep(Set<Rank>.Empty), "as in Set<OrdRank, Rank>"),
                 IsRefused(new WithAnonymousType(), "anonymous type"),
-                IsRefused(new RaftQuery<string, Unlisted[]>("all", _ => []).RequireContracts, "[JsonSerializable(typeof(Unlisted[]))]"));
+                IsRefused(
+                    () => new RaftQuery<string, Unlisted[]>("all", _ => []).RequireSerializable(QuerySerializers.Of(Keep(0))),
+                    "[JsonSerializable(typeof(Unlisted[]))]"));
 
         Console.WriteLine($"{results.Count(isRefused => isRefused)} of {results.Count} faults were refused");
         return results.Count(isRefused => !isRefused);

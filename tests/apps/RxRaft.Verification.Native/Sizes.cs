@@ -22,7 +22,8 @@ internal static class Sizes
             empty with { Expression = [text] },
             empty with { Array = [.. new double[TextBytes / sizeof(double)]] },
             empty with { Memory = new int[TextBytes / sizeof(int)] },
-            new FeedItem<LedgerState, LedgerCommand, int>.Applied(default, new Deposit(text, 1), 0),
+            new FeedItem<LedgerState, Deposit, int>.Applied(default, new Deposit(text, 1), 0),
+            empty.Outcomes with { Fin = LanguageExt.Common.Error.New(text) },
             new RequestOutcome<int>.Failed("", text),
         ];
         var sizes = Array.ConvertAll(values, value => new ObjectSizes().Measure(value, isInline: false, limit: long.MaxValue));

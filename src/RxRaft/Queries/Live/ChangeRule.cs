@@ -14,9 +14,12 @@ internal abstract record ChangeRule
 
     public static ChangeRule ForCommands<TCommand, TResult, TKey>(Func<TCommand, TResult, IEnumerable<TKey>> getKeys) =>
         new OfCommands(typeof(TCommand), typeof(TResult), (command, result) =>
-            command is TCommand own && (result is TResult || (result is null && default(TResult) is null))
-                ? ChangeKey.From(getKeys(own, (TResult)result!))
-                : []);
+        {
+            if (command is not TCommand own) return [];
+
+            var value = result is RaftResult typed && typeof(TResult) != typeof(RaftResult) ? typed.Value : result;
+            return value is TResult || (value is null && default(TResult) is null) ? ChangeKey.From(getKeys(own, (TResult)value!)) : [];
+        });
 
     public static ChangeRule ForStates<TState, TKey>(Func<TState, TState, IEnumerable<TKey>> getKeys) =>
         new OfStates((before, after) => ChangeKey.From(getKeys((TState)before!, (TState)after!)));

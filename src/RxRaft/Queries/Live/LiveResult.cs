@@ -40,14 +40,15 @@ internal abstract class LiveResult
 }
 
 /// <inheritdoc cref="LiveResult"/>
-internal sealed class LiveResult<TState, TArgument, TResult>(RaftQuery<TState, TArgument, TResult> query, TArgument argument) : LiveResult
+internal sealed class LiveResult<TState, TArgument, TResult>(
+    Func<TState, TArgument, TResult> read, TArgument argument, ISerializer<TResult> serializer) : LiveResult
 {
     private TResult? smallResult;
     private WeakReference? largeResult;     // it stays alive only while the state refers to it
 
     public override QueryValue? Evaluate(LogIndex index, object? state, bool needsValue)
     {
-        var result = query.Read((TState)state!, argument);
+        var result = read((TState)state!, argument);
         if (!needsValue && IsSameAsLatest(result)) return null;
 
         var value = new QueryValue(this, index, state, Serialize(result));
@@ -57,7 +58,7 @@ internal sealed class LiveResult<TState, TArgument, TResult>(RaftQuery<TState, T
         return hasChanged || needsValue ? value : null;
     }
 
-    public override byte[] ComputeBytes(object? state) => Serialize(query.Read((TState)state!, argument));
+    public override byte[] ComputeBytes(object? state) => Serialize(read((TState)state!, argument));
 
     private bool IsSameAsLatest(TResult result) => largeResult is null
         ? SameValue.IsProven(smallResult, result)
@@ -71,13 +72,13 @@ internal sealed class LiveResult<TState, TArgument, TResult>(RaftQuery<TState, T
         largeResult?.Target = result;
     }
 
-    private byte[] Serialize(TResult result) => SerializationBuffer.Serialize(query.ResultSerializer, result, MaxFrameBytes);
+    private byte[] Serialize(TResult result) => SerializationBuffer.Serialize(serializer, result, MaxFrameBytes);
 }
 
 /// <summary>The whole state, for observers in the process of the node. Its values have no bytes, and each counts as a change.</summary>
 internal sealed class LocalStateQuery<TState>() : RaftQuery<TState, Unit, TState>((state, _) => state)
 {
-    internal override LiveResult BindResult(Fingerprint argument) => new LiveState { Argument = argument };
+    internal override LiveResult BindResult(Fingerprint argument, QuerySerializers serializers) => new LiveState { Argument = argument };
 
     private sealed class LiveState : LiveResult
     {

@@ -35,9 +35,15 @@ internal sealed record DeclaredPart(string Path, Type Type, DataMember? Member, 
     public static Type[] FindDerivedTypes(Type type, Assembly assembly) => type.IsSealed ? [] : DerivedTypes.GetOrAdd(
         (type, assembly), _ => [.. GetTypes(assembly).Where(other => other != type && !other.IsGenericType && other.IsAssignableTo(type))]);
 
+    /// <summary>Returns the derived types that are declared beside a type. For typed commands, that is beside their state.</summary>
+    public static Type[] FindDerivedTypes(Type type) =>
+        type == typeof(RaftResult) ? []
+        : ValueShape.IsOneOf(type, typeof(ICommand<>)) ? FindDerivedTypes(type, type.GenericTypeArguments[0].Assembly)
+        : FindDerivedTypes(type, type.Assembly);
+
     private IEnumerable<DeclaredPart> GetParts()
     {
-        if (ValueShape.IsLibraryType(Type))
+        if (ValueShape.IsLibraryType(Type) || ScalarDigests.IsKnownById(Type))
         {
             var items = Type.IsArray ? [Type.GetElementType()!] : Type.GenericTypeArguments;
             return items.Select(item => new DeclaredPart($"{Path}[]", item, Member: null, IsFixed: false));
@@ -47,7 +53,7 @@ internal sealed record DeclaredPart(string Path, Type Type, DataMember? Member, 
             .Where(member => !ValueShape.IsLibraryType(member.Field.DeclaringType!))
             .Select(member => new DeclaredPart($"{Path}.{member.Name}", member.Field.FieldType, member, IsFixed));
         var listed = Type.GetCustomAttributes<JsonDerivedTypeAttribute>(inherit: false).Select(listing => listing.DerivedType).ToArray();
-        var cases = listed.Length == 0 && Type.IsAbstract ? FindDerivedTypes(Type, Type.Assembly) : listed;
+        var cases = listed.Length == 0 && Type.IsAbstract ? FindDerivedTypes(Type) : listed;
         return members.Concat(cases.Select(type => new DeclaredPart($"({Path} as {type.Name})", type, Member: null, IsFixed: false)));
     }
 

@@ -33,6 +33,7 @@ internal static class ScalarDigests
         if (ByType.TryGetValue(type, out var digest)) return digest;
         if (Type.GetTypeCode(type) == TypeCode.UInt64) return value => ((IConvertible)value).ToUInt64(null);
         if (type.IsPrimitive || type.IsEnum) return value => (ulong)((IConvertible)value).ToInt64(null);
+        if (IsKnownById(type)) return value => StableHash.Compute(value.ToString()!);
 
         // Classes of .NET, such as Uri and IPAddress, fill private caches when they are used.
         Type[] composites = [typeof(IEnumerable), typeof(ITuple), typeof(System.Text.Json.Nodes.JsonNode)];
@@ -40,6 +41,10 @@ internal static class ScalarDigests
             ? value => StableHash.Compute(Convert.ToString(value, CultureInfo.InvariantCulture) ?? "")
             : null;
     }
+
+    /// <summary>Returns whether a type is a time zone or a calendar of NodaTime. Its text is its id, and its fields are caches.</summary>
+    public static bool IsKnownById(Type? type) =>
+        type is not null && (type is { Namespace: "NodaTime", Name: "DateTimeZone" or "CalendarSystem" } || IsKnownById(type.BaseType));
 
     private static ulong GetDigest(DateTimeOffset time) => StableHash.Add((ulong)time.UtcTicks, (ulong)time.Offset.Ticks);
 

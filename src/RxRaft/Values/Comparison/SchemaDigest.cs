@@ -40,9 +40,9 @@ internal static class SchemaDigest
 
     private static IEnumerable<Type> GetContainedTypes(Type type) =>
         type.IsArray ? [type.GetElementType()!]
-        : ValueShape.IsLibraryType(type) ? type.GenericTypeArguments
+        : ValueShape.IsLibraryType(type) || ScalarDigests.IsKnownById(type) ? type.GenericTypeArguments
         : DataMember.FindAll(type).Select(member => member.Field.FieldType).Concat(GetTypeArguments(type))
-            .Concat(DeclaredPart.FindDerivedTypes(type, type.Assembly))
+            .Concat(DeclaredPart.FindDerivedTypes(type))
             .Concat(type.GetCustomAttributes<JsonDerivedTypeAttribute>().Select(listed => listed.DerivedType));     // also generic ones
 
     /// <summary>Those of the base types include the items of a collection from which the type is derived.</summary>

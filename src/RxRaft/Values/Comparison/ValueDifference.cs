@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Generic;
 using System.Linq;
 
@@ -9,10 +10,23 @@ internal static class ValueDifference
     /// <summary>Each level of the path computes the digests below it again.</summary>
     private const int MaxPathLength = 12;
 
+    private static readonly ConcurrentDictionary<Type, bool> ContainsFin = new();
+
     /// <summary>Returns a path such as <c>state[].Value.Balance</c>; null if the values are equal.</summary>
     /// <remarks>The path contains no keys or values, because it is logged.</remarks>
     public static string? Find(object? expected, object? actual, string path) =>
         AreEqual(expected, actual) ? null : Locate(expected, actual, path).Path;
+
+    /// <summary>Like <see cref="Find"/>, but values that differ only in the classes or the order of collections are equal.</summary>
+    public static string? FindInContent(object? expected, object? actual, string path) =>
+        ValueDigest.ComputeForContent(expected) == ValueDigest.ComputeForContent(actual) ? null : Locate(expected, actual, path).Path;
+
+    /// <summary>Returns whether the values' own <c>Equals</c>, which may leave out a cache, calls them equal and can be believed.</summary>
+    /// <remarks>In LanguageExt.Core 4.4.9 all failed <c>Fin</c> are equal (findings/languageext-failed-fins-are-all-equal.sh).</remarks>
+    public static bool AreDeclaredEqual<T>(T first, T second) => first is null
+        ? second is null
+        : EqualityComparer<T>.Default.Equals(first, second) && !ContainsFin.GetOrAdd(
+            first.GetType(), static type => SchemaDigest.FindTypes(type).Any(part => ValueShape.IsOneOf(part, typeof(Fin<>))));
 
     /// <summary>Says where and how a copy differs from its original, and what to write instead. They must differ.</summary>
     /// <param name="remedy">The advice for a difference that is not caused by the kind of a collection.</param>

@@ -73,6 +73,9 @@ internal sealed class ValueShape
             return new() { GetScalarDigest = digest, IsImmutable = IsImmutableScalar(type) };
         if (type == typeof(JsonElement) || type.IsAssignableTo(typeof(JsonNode)))
             return new() { Members = [new("Json", type, ReadJson)] };
+        if (ResultConverters.FindSides(type) is { } sides)
+            return new() { TypeDigest = StableHash.Compute(type.Name), Members = sides, IsImmutable = true };
+        if (ErrorConverter.IsLibraryError(type)) return new() { Members = ErrorConverter.Members, IsImmutable = true };
         if (type.IsAssignableTo(typeof(IEnumerable))) return CreateForCollection(type);
         if (IsOneOf(type, typeof(Memory<>), typeof(ReadOnlyMemory<>)) && type.GetMethod(nameof(Memory<>.ToArray)) is { } toArray)
             return new() { GetItems = value => (IEnumerable)toArray.Invoke(value, null)!, IsOrdered = true };
@@ -114,7 +117,8 @@ internal sealed class ValueShape
     }
 
     private static bool IsImmutableScalar(Type type) =>
-        type.IsValueType ? type != typeof(Memory<byte>) : type == typeof(string) || type == typeof(Uri) || type == typeof(Version);
+        type.IsValueType ? type != typeof(Memory<byte>)
+        : type == typeof(string) || type == typeof(Uri) || type == typeof(Version) || ScalarDigests.IsKnownById(type);
 
     private static bool IsImmutableCollection(Type type) => !type.IsNested        // builders are nested
         && (type.Namespace == typeof(ImmutableList).Namespace || (type.IsValueType && IsInNamespace(type, nameof(LanguageExt))));

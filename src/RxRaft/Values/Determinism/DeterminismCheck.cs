@@ -1,4 +1,4 @@
-using System.Collections.Generic;
+using System.Collections.Concurrent;
 using System.Runtime.ExceptionServices;
 
 namespace RxRaft;
@@ -18,7 +18,7 @@ internal sealed class DeterminismCheck<TState, TCommand, TResult>(
     private const string ClockAdvice = "Take times from ApplyContext.ElapsedTime, and put random values and new ids into the command";
     private const string ChangeInPlace = "changes the state that it gets. Return a copy instead";
 
-    private static readonly bool AreCommandsMutable = MutableTypes.FindProblems(typeof(TCommand), "command").Count > 0;
+    private static readonly ConcurrentDictionary<Type, bool> IsMutable = new();
 
     /// <summary>The approximate number of values in the state for which a command was repeated last.</summary>
     public long LastValueCount { get; private set; }
@@ -108,7 +108,8 @@ internal sealed class DeterminismCheck<TState, TCommand, TResult>(
 
         if (FindDifference(execution, ExecuteAgain(restored, command, context)) is { } path)
             return $"gives a different {path} after the state is restored from a snapshot. Select and Map of LanguageExt's Set and Map "
-                + "follow the shape of the tree: call AsEnumerable() first. Nor does a snapshot keep which objects are the same instance";
+                + "follow the shape of the tree: call AsEnumerable() first. Nor does a snapshot keep which objects are the same instance, "
+                + "or the exception in an Error";
 
         // A number in the text of a result or an exception does no harm.
         var other = OtherCulture.Run(() => ExecuteAgain(execution.Before, command, context));
@@ -145,7 +146,9 @@ internal sealed class DeterminismCheck<TState, TCommand, TResult>(
 
     /// <summary><c>Apply</c> may change its command, so each repetition needs its own.</summary>
     private TCommand CopyIfMutable(TCommand command) =>
-        AreCommandsMutable ? stateMachine.CommandSerializer.Deserialize(stateMachine.CommandSerializer.ToBytes(command)) : command;
+        command is not null && IsMutable.GetOrAdd(command.GetType(), static type => MutableTypes.FindProblems(type, "command").Count > 0)
+            ? stateMachine.CommandSerializer.Deserialize(stateMachine.CommandSerializer.ToBytes(command))
+            : command;
 
     private Execution ExecuteAgain(TState state, TCommand command, ApplyContext context) => Execute(state, CopyIfMutable(command), context);
 
@@ -169,7 +172,7 @@ internal sealed class DeterminismCheck<TState, TCommand, TResult>(
         var (result, otherResult) = (one.Output.Result, other.Output.Result);
         return FindDifference(one.Output.State, other.Output.State)
             ?? (ValueDifference.Find(result, otherResult, "result") is { } path
-                && !EqualityComparer<TResult>.Default.Equals(result, otherResult) ? path : null);       // Equals may leave out a cache
+                && !ValueDifference.AreDeclaredEqual(result, otherResult) ? path : null);
     }
 
     private string? FindDifference(TState one, TState other) =>

@@ -52,7 +52,7 @@ internal sealed class HashOrderRewriter(HashOrder order, IHashTries? tries)
 
     private object? Visit(object? value)
     {
-        if (value is null or Delegate or MemberInfo) return value;
+        if (value is null or Delegate or MemberInfo or Exception) return value;
 
         ValueCount++;
         if (IsScalar(value.GetType()) || !RuntimeHelpers.TryEnsureSufficientExecutionStack()) return value;

@@ -29,7 +29,7 @@ internal abstract class StateMachineWrapper<TState, TCommand, TResult>(IStateMac
 
     public virtual TState ApplyRestore(TState state, bool isClone, ApplyContext context) => inner.ApplyRestore(state, isClone, context);
 
-    public Option<Timer<TCommand>> GetNextTimer(TState state) => inner.GetNextTimer(state);
+    public virtual Option<Timer<TCommand>> GetNextTimer(TState state) => inner.GetNextTimer(state);
 
     public virtual object? GetComparedValue(TState state) => inner.GetComparedValue(state);
 }

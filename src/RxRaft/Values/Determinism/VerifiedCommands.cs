@@ -14,8 +14,8 @@ internal sealed class VerifiedCommands<TState, TCommand, TResult>(IStateMachine<
     {
         var bytes = base.CommandSerializer.ToBytes(value);
         var copy = Deserialize(bytes);
-        if (!Equals(value, copy) && ValueDigest.ComputeForContent(value) != ValueDigest.ComputeForContent(copy))
-            throw new SerializationLossException($"{ValueDifference.Find(value, copy, "command")} is read back with another value, "
+        if (!ValueDifference.AreDeclaredEqual(value, copy) && ValueDifference.FindInContent(value, copy, "command") is { } path)
+            throw new SerializationLossException($"{path} is read back with another value, "
                 + "so the command was not proposed: correct the value or the serializer, or turn CheckDeterminism off");
         writer.Write(bytes.Span);
     }

@@ -18,6 +18,7 @@ namespace RxRaft;
 /// A collection of another kind than its declared type implies is written with its <see cref="CollectionLabel"/>:
 /// <c>{"ImmutableList":[1,2]}</c> instead of an array, and <c>["SortedDictionary OrdinalIgnoreCase",{"a":1}]</c> instead of an object.
 /// One that cannot be restored is written as usual. The check of the snapshot finds it, unless a constructor restores it.
+/// A dictionary whose keys cannot be JSON names, such as typed ids, is an array of <see cref="JsonPair{TKey, TValue}"/>.
 /// </remarks>
 internal sealed class CollectionConverters(bool writesKinds) : JsonConverterFactory
 {
@@ -48,6 +49,10 @@ internal sealed class CollectionConverters(bool writesKinds) : JsonConverterFact
     private static readonly Type[] HashClasses =
         [typeof(System.Collections.Generic.HashSet<>), typeof(ImmutableHashSet<>), typeof(Dictionary<,>), typeof(ImmutableDictionary<,>)];
 
+    /// <summary>System.Text.Json cannot read these. A state can have them, so the answer of a query must be able to.</summary>
+    private static readonly Type[] Unreadable =
+        [typeof(IReadOnlySet<>), typeof(ReadOnlySet<>), typeof(FrozenSet<>), typeof(ReadOnlyDictionary<,>), typeof(FrozenDictionary<,>)];
+
     /// <summary>The types of <c>[JsonExtensionData]</c>, which does not work with a converter.</summary>
     private static readonly Type[] ExtensionData =
     [
@@ -65,7 +70,9 @@ internal sealed class CollectionConverters(bool writesKinds) : JsonConverterFact
         var definition = typeToConvert.GetGenericTypeDefinition();
         var hasStringKeys = typeToConvert.GenericTypeArguments[0] == typeof(string);
         if (hasStringKeys && SortedClasses.Contains(definition)) return true;
-        if (!writesKinds) return false;
+        if (typeToConvert.GenericTypeArguments is [var key, _] && !FallbackContracts.IsScalar(key))
+            return Abstractions.ContainsKey(definition) || SortedClasses.Contains(definition) || HashClasses.Contains(definition);
+        if (!writesKinds) return Unreadable.Contains(definition);
 
         var mayBeShared = definition == typeof(ImmutableDictionary<,>) || definition == typeof(ImmutableSortedDictionary<,>);
         return mayBeShared || Abstractions.ContainsKey(definition) || (hasStringKeys && HashClasses.Contains(definition));
@@ -130,7 +137,7 @@ internal sealed class CollectionConverters(bool writesKinds) : JsonConverterFact
         }
     }
 
-    /// <param name="labelledToken">Begins a collection with a label. The usual JSON never begins with it.</param>
+    /// <param name="labelledToken">Begins a collection with a label. In the usual JSON, no text follows it.</param>
     /// <remarks>The items are converted with contracts from <see cref="JsonMetadataServices"/>, which bypass this converter.</remarks>
     private abstract class LabelConverter<TCollection, TItem>(Settings settings, JsonTokenType labelledToken)
         : JsonConverter<TCollection>, ICollectionConverter
@@ -138,7 +145,7 @@ internal sealed class CollectionConverters(bool writesKinds) : JsonConverterFact
     {
         public override TCollection Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
         {
-            if (!settings.WritesKinds || reader.TokenType != labelledToken) return (TCollection)ReadItems(ref reader, settings.UsualLabel);
+            if (!settings.WritesKinds || !HasLabel(reader)) return (TCollection)ReadItems(ref reader, settings.UsualLabel);
 
             reader.Read();
             var text = reader.GetString() ?? "";
@@ -186,6 +193,9 @@ internal sealed class CollectionConverters(bool writesKinds) : JsonConverterFact
         protected abstract object ReadItems(ref Utf8JsonReader reader, CollectionLabel label);
 
         protected abstract void WriteItems(Utf8JsonWriter writer, TCollection value);
+
+        private bool HasLabel(Utf8JsonReader copy) =>
+            copy.TokenType == labelledToken && copy.Read() && copy.TokenType is JsonTokenType.String or JsonTokenType.PropertyName;
     }
 
     private sealed class SequenceConverter<TCollection, T>(Settings settings)
@@ -222,13 +232,63 @@ internal sealed class CollectionConverters(bool writesKinds) : JsonConverterFact
             JsonMetadataServices.CreateIDictionaryInfo<LargeDictionaries.Collector<TKey, TValue>, TKey, TValue>(
                 settings.Options, new() { ObjectCreator = () => [] }));
 
+        private bool? areKeysNames;
+
+        private JsonTypeInfo<JsonPair<TKey, TValue>> Pair => field ??= JsonPair<TKey, TValue>.CreateContract(dictionary.Options);
+
         protected override bool CanCreate(CollectionLabel label) => DictionaryFactory<TKey, TValue>.CanCreate(label);
 
         protected override object ReadItems(ref Utf8JsonReader reader, CollectionLabel label) => LargeDictionaries.MayShare(label)
-            ? (JsonSerializer.Deserialize(ref reader, collector) ?? []).Complete(label)
-            : DictionaryFactory<TKey, TValue>.Create(label, JsonSerializer.Deserialize(ref reader, dictionary) ?? []);
+            ? ReadEntries(ref reader, collector).Complete(label)
+            : DictionaryFactory<TKey, TValue>.Create(label, ReadEntries(ref reader, dictionary));
 
-        protected override void WriteItems(Utf8JsonWriter writer, TCollection value) => JsonSerializer.Serialize(
-            writer, value as IReadOnlyDictionary<TKey, TValue> ?? ((IDictionary<TKey, TValue>)value).AsReadOnly(), readOnly);
+        protected override void WriteItems(Utf8JsonWriter writer, TCollection value)
+        {
+            if (AreKeysNames(value))
+            {
+                var entries = value as IReadOnlyDictionary<TKey, TValue> ?? ((IDictionary<TKey, TValue>)value).AsReadOnly();
+                JsonSerializer.Serialize(writer, entries, readOnly);
+                return;
+            }
+
+            writer.WriteStartArray();
+            foreach (var (key, item) in value) JsonSerializer.Serialize(writer, new() { Key = key, Value = item }, Pair);
+            writer.WriteEndArray();
+        }
+
+        private T ReadEntries<T>(ref Utf8JsonReader reader, JsonTypeInfo<T> contract) where T : IDictionary<TKey, TValue>
+        {
+            if (reader.TokenType != JsonTokenType.StartArray)
+                return JsonSerializer.Deserialize(ref reader, contract) ?? contract.CreateObject!();
+
+            var entries = contract.CreateObject!();
+            while (reader.Read() && reader.TokenType != JsonTokenType.EndArray)
+            {
+                var (key, value) = JsonPair<TKey, TValue>.ToTuple(JsonSerializer.Deserialize(ref reader, Pair));
+                entries[key] = value;
+            }
+
+            return entries;
+        }
+
+        private bool AreKeysNames(TCollection entries) => FallbackContracts.IsScalar(typeof(TKey))
+            || (dictionary.Options.GetTypeInfo(typeof(TKey)) is { Kind: JsonTypeInfoKind.None, Converter: JsonConverter<TKey> converter }
+                && (!entries.Any() || (areKeysNames ??= CanWriteName(converter, entries.First().Key))));
+
+        /// <remarks>A converter does not say whether it supports names, and a native program cannot see its overrides.</remarks>
+        private bool CanWriteName(JsonConverter<TKey> converter, TKey key)
+        {
+            using var writer = new Utf8JsonWriter(System.IO.Stream.Null);
+            writer.WriteStartObject();
+            try
+            {
+                converter.WriteAsPropertyName(writer, key, dictionary.Options);
+                return true;
+            }
+            catch (Exception failure) when (failure is NotSupportedException or JsonException)      // NodaTime throws the second
+            {
+                return false;
+            }
+        }
     }
 }

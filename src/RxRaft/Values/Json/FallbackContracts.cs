@@ -21,13 +21,14 @@ internal static class FallbackContracts
     public static IJsonTypeInfoResolver Resolver =>
         JsonSerializer.IsReflectionEnabledByDefault ? DefaultOptions.TypeInfoResolver! : BasicJson.Default;
 
-    /// <summary>The options of queries and filters. Without reflection they ask all JSON contexts of the program.</summary>
+    /// <summary>Returns a state machine's options for its queries. Without reflection they also ask all other JSON contexts.</summary>
     /// <remarks>
     /// A state machine must name its context instead. Generated contracts treat a missing member differently from those of reflection,
     /// so a native node could arrive at another state than a node with a JIT compiler.
     /// </remarks>
-    public static JsonSerializerOptions QueryOptions { get; } =
-        JsonSerializer.IsReflectionEnabledByDefault ? DefaultOptions : AllContexts.CreateOptions();
+    public static JsonSerializerOptions ForQueries(JsonSerializerOptions options) => JsonSerializer.IsReflectionEnabledByDefault
+        ? options
+        : StateJson.Freeze(new(options) { TypeInfoResolver = JsonTypeInfoResolver.Combine(options.TypeInfoResolver, new AllContexts()) });
 
     /// <exception cref="NotSupportedException">The options have no contract for the type; the message has the line to add.</exception>
     public static JsonTypeInfo<T> GetContract<T>(this JsonSerializerOptions options) => options.TryGetTypeInfo(typeof(T), out var contract)
@@ -39,13 +40,6 @@ internal static class FallbackContracts
 
     private sealed class AllContexts : IJsonTypeInfoResolver
     {
-        public static JsonSerializerOptions CreateOptions()
-        {
-            var options = new JsonSerializerOptions { TypeInfoResolver = new AllContexts() };
-            options.MakeReadOnly();
-            return options;
-        }
-
         public JsonTypeInfo? GetTypeInfo(Type type, JsonSerializerOptions options) => KeptTypes.Contexts
             .OrderBy(context => context.GetType().Assembly != type.Assembly)        // only that one sees internal members
             .Select(context => ((IJsonTypeInfoResolver)context).GetTypeInfo(type, options))

@@ -4,6 +4,7 @@ using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using System.Linq;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -12,7 +13,8 @@ namespace RxRaft;
 
 /// <summary>Finds the members of a type that System.Text.Json would lose, by comparing its contracts with the fields.</summary>
 /// <remarks>
-/// Custom converters are trusted, and so are members that a constructor or setter may compute. Reading snapshots back covers those.
+/// It is the one check for states, commands, results, queries and filters. Custom converters are trusted. A member that a constructor or
+/// setter may compute is no problem either, but only values can show whether it is: see <see cref="RestoresAllMembers"/>.
 /// </remarks>
 [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Trimming.GeneratedList)]
 internal sealed class JsonContractCheck
@@ -23,25 +25,49 @@ internal sealed class JsonContractCheck
     private static readonly Type[] Stacks =
         [typeof(Stack<>), typeof(ConcurrentStack<>), typeof(ImmutableStack<>), typeof(IImmutableStack<>)];
 
+    private static readonly ConditionalWeakTable<JsonSerializerOptions, ConcurrentDictionary<Type, bool>> Verdicts = [];
+
     private readonly JsonSerializerOptions options;
+    private readonly Assembly[] application;
     private readonly bool refusesCultures;
     private readonly System.Collections.Generic.HashSet<Type> visited = [];
     private readonly List<string> problems = [];
+    private bool hasUnprovenMembers;
 
-    private JsonContractCheck(JsonSerializerOptions options, bool refusesCultures) =>
-        (this.options, this.refusesCultures) = (options, refusesCultures);
+    private JsonContractCheck(JsonSerializerOptions options, bool refusesCultures, Assembly[] application) =>
+        (this.options, this.refusesCultures, this.application) = (options, refusesCultures, application);
 
     /// <summary>Returns one text for each problem, with the path of the member and the remedy.</summary>
     /// <param name="type">The type to check, with all types that it contains.</param>
     /// <param name="options">The options of the serializer.</param>
     /// <param name="path">The beginning of all paths, such as <c>state</c>.</param>
     /// <param name="refusesCultures">Whether a collection that is read back with the order of a culture is a problem.</param>
-    public static IReadOnlyList<string> FindProblems(Type type, JsonSerializerOptions options, string path, bool refusesCultures)
+    /// <param name="application">These are searched for classes that derive from <c>Error</c>.</param>
+    public static IReadOnlyList<string> FindProblems(
+        Type type, JsonSerializerOptions options, string path, bool refusesCultures, params Assembly[] application)
     {
-        var check = new JsonContractCheck(options, refusesCultures);
+        var check = new JsonContractCheck(options, refusesCultures, application);
         check.CheckType(type, path);
         return check.problems;
     }
+
+    /// <summary>Joins problems. No attribute can be added to the type of another library, so it names the other way.</summary>
+    public static string Describe(IEnumerable<string> problems)
+    {
+        var text = string.Join("; ", problems);
+        return text.Contains(OrIgnore, StringComparison.Ordinal) || text.Contains(nameof(JsonConverter), StringComparison.Ordinal)
+            ? $"{text}. For a type that you cannot change, pass JsonSerializerOptions with its JsonConverter to JsonStateMachine"
+            : text;
+    }
+
+    /// <summary>Returns whether the declarations show that each member of a type is read from JSON. Thread-safe.</summary>
+    public static bool RestoresAllMembers(Type type, JsonSerializerOptions options) =>
+        Verdicts.GetOrCreateValue(options).GetOrAdd(type, _ =>
+        {
+            var check = new JsonContractCheck(options, refusesCultures: false, application: []);
+            check.CheckType(type, "");
+            return check is { problems: [], hasUnprovenMembers: false };
+        });
 
     /// <summary>Returns one text for each derived type that lacks its attribute, from the type's assembly and from another one.</summary>
     public static IEnumerable<string> FindUnlistedTypes(Type type, JsonSerializerOptions options, string path, Assembly other)
@@ -82,15 +108,37 @@ internal sealed class JsonContractCheck
             if (isBuiltIn && Nullable.GetUnderlyingType(type) is { } underlying) CheckType(underlying, path);
             else if (contract.Kind == JsonTypeInfoKind.Object) CheckObject(contract, path);
             else if (contract.Kind != JsonTypeInfoKind.None) CheckCollection(contract, path);
-            else if (isBuiltIn && type.IsVariableBoundArray) problems.Add($"{path} has several dimensions: use an array of arrays");
+            else if (isBuiltIn && FindUnsupported(type) is { } problem) problems.Add($"{path} {problem}");
+            else if (contract.Converter is ICaseConverter union) CheckCases(union, path);
             else if (LanguageExtConverters.Contains(contract.Converter)) CheckLanguageExt(contract, path);
             else if (CollectionConverters.Contains(contract.Converter))
                 CheckItems(contract, type.GenericTypeArguments is [var key, _] ? key : null, type.GenericTypeArguments[^1], path);
+        }
+        catch (TypeNotKeptException failure)
+        {
+            problems.Add($"{path} cannot be checked. {failure.Message}");
         }
         catch (Exception failure) when (failure is NotSupportedException or InvalidOperationException)
         {
             problems.Add($"{path} cannot be read back: use another type, or add a JsonConverter ({failure.Message})");
         }
+    }
+
+    /// <summary>Explains why System.Text.Json cannot restore a type that it writes as a whole; null if it can.</summary>
+    private static string? FindUnsupported(Type type) =>
+        type.IsVariableBoundArray ? "has several dimensions: use an array of arrays"
+        : type == typeof(object) ? "is an object, which is read back as a JsonElement: declare it with its type, or as a JsonElement"
+        : type.IsAssignableTo(typeof(Delegate)) || type.IsAssignableTo(typeof(MemberInfo)) ? "is code, not data: use a name or an enum"
+        : null;
+
+    private void CheckCases(ICaseConverter union, string path)
+    {
+        foreach (var (name, type) in union.Cases) CheckType(type, $"({path} as {name})");
+        if (union is not ErrorConverter errors) return;
+
+        problems.AddRange(application.SelectMany(assembly => DeclaredPart.FindDerivedTypes(errors.Type, assembly))
+            .Where(error => error is { IsAbstract: false, IsNestedPrivate: false }).Except(union.Cases.Select(listed => listed.Type))
+            .Select(error => $"{path} can have the type {error.Name}, which is not listed: {ErrorConverter.DescribeListing(error)}"));
     }
 
     private void CheckCollection(JsonTypeInfo contract, string path)
@@ -100,17 +148,29 @@ internal sealed class JsonContractCheck
         problems.AddRange(DataMember.FindAll(contract.Type)
             .Where(member => member is { IsAutoProperty: true, Property.SetMethod.IsPublic: true })
             .Select(member => $"{path}.{member.Name} belongs to a collection, of which only the items are written: move it out{OrIgnore}"));
+        if (contract.KeyType is { } key && options.GetTypeInfo(key) is var keyContract
+            && (keyContract.Kind != JsonTypeInfoKind.None || LanguageExtConverters.Contains(keyContract.Converter)))
+            problems.Add($"{path} has keys of type {key.Name}, which cannot be JSON names: use an ImmutableDictionary");
         CheckItems(contract, contract.KeyType, contract.ElementType!, path);
     }
 
-    /// <param name="key">Null unless the collection is written as a JSON object.</param>
+    /// <param name="key">Null unless the collection is a dictionary.</param>
     private void CheckItems(JsonTypeInfo contract, Type? key, Type item, string path)
     {
         CheckEmptyCollection(contract, key is null ? "[]" : "{}", path);
-        if (key is not null && options.GetTypeInfo(key) is var keyContract
-            && (keyContract.Kind != JsonTypeInfoKind.None || LanguageExtConverters.Contains(keyContract.Converter)))
-            problems.Add($"{path} has keys of type {key.Name}, which cannot be JSON names: use a Map or HashMap of LanguageExt");
+        if (key is not null) CheckKey(key, $"{path}[].Key");
         CheckType(item, $"{path}[]");
+    }
+
+    /// <remarks>A converter may return the same instance again, as for a smart enum. A native program cannot see an override.</remarks>
+    private void CheckKey(Type key, string path)
+    {
+        CheckType(key, path);
+        if (KeptTypes.IsNative || key.IsAbstract || options.GetTypeInfo(key).Kind == JsonTypeInfoKind.None) return;
+
+        var isCompared = key.GetInterfaces().Any(parent => parent.Name.StartsWith(nameof(IComparable), StringComparison.Ordinal));
+        if (!isCompared && key.GetMethod(nameof(GetHashCode), [])?.DeclaringType == typeof(object))
+            problems.Add($"{path} has the type {key.Name}, which compares references, so a copy would not be found: use a record");
     }
 
     private void CheckLanguageExt(JsonTypeInfo contract, string path)
@@ -142,7 +202,7 @@ internal sealed class JsonContractCheck
         else if (contract.PolymorphismOptions is null)
             problems.Add(type.IsAbstract
                 ? $"{path} has the abstract type {type.Name}: list its derived types with [JsonDerivedType]"
-                : $"{path} cannot be created: mark a constructor of {type.Name} with [JsonConstructor]");
+                : $"{path} cannot be created: mark a constructor of {type.Name} with [JsonConstructor], or add a JsonConverter for it");
     }
 
     private void CheckMembers(JsonTypeInfo contract, string path)
@@ -161,12 +221,15 @@ internal sealed class JsonContractCheck
         problems.AddRange(restored.Where(property => IsHiddenFromContext(contract, property))
             .Select(property => $"{path}.{GetName(property)} has an accessor that a JsonSerializerContext cannot call: make it internal"));
 
-        // A callback or a hand-written setter can fill any field.
         var members = DataMember.FindAll(contract.Type);
+        var unrestored = members.Where(member => !restored.Any(property => member.HasName(GetName(property)))).ToList();
+        hasUnprovenMembers |= unrestored.Count > 0;
+
+        // A callback or a hand-written setter can fill any field.
         if (contract.OnDeserialized is not null
             || restored.Any(property => !members.Any(member => member.HasName(GetName(property))))) return;
 
-        foreach (var member in members.Where(member => !restored.Any(property => member.HasName(GetName(property)))))
+        foreach (var member in unrestored)
             if (FindLoss(contract.Type, member, parameters.Length > 0, restored.Count == 0) is { } loss)
                 problems.Add($"{path}.{member.Name} {loss}");
     }

@@ -1,5 +1,6 @@
 using System.Collections.Generic;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 
 namespace RxRaft;
 
@@ -8,7 +9,8 @@ namespace RxRaft;
 /// <typeparam name="TCommand">The commands that clients propose.</typeparam>
 /// <typeparam name="TResult">The results that clients get.</typeparam>
 /// <remarks>
-/// <see cref="SystemTextJsonSerializer{T}"/> supports tuples and the collections of LanguageExt. A node does not start if the declarations
+/// All commands share one type of result; with <see cref="JsonStateMachine{TState}"/>, each has its own.
+/// <see cref="SystemTextJsonSerializer{T}"/> supports tuples and the types of LanguageExt. A node does not start if the declarations
 /// of the three types show that a member would be lost, or be sorted by a culture; the error names it. A command that cannot be read back
 /// is not proposed. A snapshot whose state is read back differently is discarded with an alarm. So is one whose state depends on a
 /// culture or time zone, or cannot be written, for example with a <c>NaN</c>.
@@ -16,9 +18,12 @@ namespace RxRaft;
 public abstract class JsonStateMachine<TState, TCommand, TResult> : IStateMachine<TState, TCommand, TResult>
 {
     /// <summary>Creates the serializers.</summary>
-    /// <param name="options">By default <see cref="JsonSerializerOptions.Default"/>.</param>
-    protected JsonStateMachine(JsonSerializerOptions? options = null)
+    /// <param name="options">Also for queries and filters. By default <see cref="JsonSerializerOptions.Default"/>.</param>
+    protected JsonStateMachine(JsonSerializerOptions? options = null) : this(options, static _ => []) { }
+
+    private protected JsonStateMachine(JsonSerializerOptions? options, Func<Type, JsonConverter[]> getConverters)
     {
+        options = StateMachineOptions.Complete(options, GetType(), getConverters);
         StateSerializer = SystemTextJsonSerializer<TState>.ForState(options, GetInitialStates);
         CommandSerializer = new SystemTextJsonSerializer<TCommand>(options);
         ResultSerializer = new SystemTextJsonSerializer<TResult>(options);

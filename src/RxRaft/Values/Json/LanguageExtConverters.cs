@@ -41,7 +41,7 @@ internal sealed class LanguageExtConverters : JsonConverterFactory
             Converters[typeToConvert.GetGenericTypeDefinition()], typeToConvert, typeToConvert.GenericTypeArguments);
 
     /// <remarks>It makes the contracts of its arrays itself, because the application's JSON context does not list them.</remarks>
-    private abstract class ArrayConverter<TCollection, TItem>(
+    internal abstract class ArrayConverter<TCollection, TItem>(
         Func<TCollection, IEnumerable<TItem>> getItems, Func<List<TItem>, TCollection> create) : JsonConverter<TCollection>
     {
         private JsonTypeInfo<List<TItem>>? list;
@@ -64,47 +64,13 @@ internal sealed class LanguageExtConverters : JsonConverterFactory
         protected virtual JsonTypeInfo GetItemContract(JsonSerializerOptions options) => options.GetTypeInfo(typeof(TItem));
     }
 
-    /// <summary>Writes each key and its value like a tuple. Both are required: an empty object means lost data.</summary>
     private abstract class PairsConverter<TMap, TKey, TValue>(
         Func<TMap, IEnumerable<(TKey, TValue)>> getPairs, Func<IEnumerable<(TKey, TValue)>, TMap> create)
-        : ArrayConverter<TMap, Pair<TKey, TValue>>(
-            map => getPairs(map).Select(pair => new Pair<TKey, TValue> { Key = pair.Item1, Value = pair.Item2 }),
-            pairs => create(pairs.Select(ToTuple)))
+        : ArrayConverter<TMap, JsonPair<TKey, TValue>>(
+            map => getPairs(map).Select(pair => new JsonPair<TKey, TValue> { Key = pair.Item1, Value = pair.Item2 }),
+            pairs => create(pairs.Select(JsonPair<TKey, TValue>.ToTuple)))
     {
-        protected override JsonTypeInfo GetItemContract(JsonSerializerOptions options)
-        {
-            var contract = JsonMetadataServices.CreateObjectInfo<Pair<TKey, TValue>>(options, new()
-            {
-                ObjectCreator = () => new(),
-                PropertyMetadataInitializer = _ =>
-                [
-                    CreateProperty(options, "Item1", pair => pair.Key, (pair, key) => pair.Key = key),
-                    CreateProperty(options, "Item2", pair => pair.Value, (pair, value) => pair.Value = value),
-                ],
-            });
-            contract.UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow;
-            return contract;
-        }
-
-        private static (TKey, TValue) ToTuple(Pair<TKey, TValue>? pair) =>
-            pair is null ? throw new JsonException("An entry of a map is null") : (pair.Key!, pair.Value!);
-
-        private static JsonPropertyInfo CreateProperty<T>(
-            JsonSerializerOptions options, string name, Func<Pair<TKey, TValue>, T> get, Action<Pair<TKey, TValue>, T?> set)
-        {
-            var property = JsonMetadataServices.CreatePropertyInfo<T>(options, new()
-            {
-                DeclaringType = typeof(Pair<TKey, TValue>),
-                PropertyName = name,
-                IsProperty = true,
-                IsPublic = true,
-                IgnoreCondition = JsonIgnoreCondition.Never,
-                Getter = pair => get((Pair<TKey, TValue>)pair),
-                Setter = (pair, value) => set((Pair<TKey, TValue>)pair, value),
-            });
-            property.IsRequired = true;
-            return property;
-        }
+        protected override JsonTypeInfo GetItemContract(JsonSerializerOptions options) => JsonPair<TKey, TValue>.CreateContract(options);
     }
 
     private sealed class OptionConverter<T>() : ArrayConverter<Option<T>, T>(option => option, items => items switch
@@ -114,7 +80,7 @@ internal sealed class LanguageExtConverters : JsonConverterFactory
         _ => throw new JsonException($"An Option has at most one item, not {items.Count}"),
     });
 
-    private sealed class SeqConverter<T>() : ArrayConverter<Seq<T>, T>(items => items, items => toSeq(items.ToArray()));
+    internal sealed class SeqConverter<T>() : ArrayConverter<Seq<T>, T>(items => items, items => toSeq(items.ToArray()));
 
     private sealed class ArrConverter<T>() : ArrayConverter<Arr<T>, T>(items => items, items => toArray(items));
 
@@ -135,11 +101,4 @@ internal sealed class LanguageExtConverters : JsonConverterFactory
 
     private sealed class HashMapConverter<TKey, TValue>()
         : PairsConverter<HashMap<TKey, TValue>, TKey, TValue>(map => map, pairs => toHashMap(pairs));
-
-    private sealed class Pair<TKey, TValue>
-    {
-        public TKey? Key { get; set; }
-
-        public TValue? Value { get; set; }
-    }
 }

@@ -21,27 +21,50 @@ internal static class StateJson
 
     /// <summary>Returns an extended copy. The converters of the given options take precedence.</summary>
     /// <param name="isForState">Whether to write all that a state machine can observe of a value, even if that needs unusual JSON.</param>
-    public static JsonSerializerOptions Extend(JsonSerializerOptions options, bool isForState) => options.IsReadOnly
-        ? (isForState ? ForStates : ForMessages).GetOrAdd(options, CreateCopy, isForState)
-        : CreateCopy(options, isForState);
+    public static JsonSerializerOptions Extend(JsonSerializerOptions options, bool isForState) =>
+        (isForState ? ForStates : ForMessages).GetOrAdd(Freeze(options), CreateCopy, isForState);
+
+    /// <summary>Returns options that can no longer change: these themselves, a copy, or for null the default ones.</summary>
+    public static JsonSerializerOptions Freeze(JsonSerializerOptions? options)
+    {
+        if (options is null or { IsReadOnly: true }) return options ?? FallbackContracts.DefaultOptions;
+
+        var copy = new JsonSerializerOptions(options) { TypeInfoResolver = JsonTypeInfoResolver.Combine(options.TypeInfoResolver) };
+        copy.MakeReadOnly();
+        return copy;
+    }
+
+    public static string ConvertName(this JsonSerializerOptions options, string name) =>
+        options.PropertyNamingPolicy?.ConvertName(name) ?? name;
+
+    /// <summary>Adds support for tuples, typed keys and the types of LanguageExt to options.</summary>
+    /// <param name="writesKinds">See <see cref="CollectionConverters"/>.</param>
+    public static void AddTypes(JsonSerializerOptions options, bool writesKinds)
+    {
+        var collections = new CollectionConverters(writesKinds);
+        options.Converters.Add(new LanguageExtConverters());
+        options.Converters.Add(new ResultConverters());
+        options.Converters.Add(new ErrorConverter());
+        options.Converters.Add(collections);
+
+        // A source-generated resolver does not know the types that the extensions need.
+        options.TypeInfoResolver = JsonTypeInfoResolver.Combine(options.TypeInfoResolver, FallbackContracts.Resolver, new CaseContracts())
+            .WithAddedModifier(IncludeTupleItems)
+            .WithAddedModifier(OmitEndlessProperties)
+            .WithAddedModifier(ErrorConverter.OmitComputedProperties)
+            .WithAddedModifier(collections.AdaptProperties);
+    }
 
     private static JsonSerializerOptions CreateCopy(JsonSerializerOptions options, bool isForState)
     {
         // A converter begins a new scope of references, and the JSON of references could not be told from that of labels.
-        var collections = new CollectionConverters(writesKinds: isForState && options.ReferenceHandler is null);
+        var copy = new JsonSerializerOptions(options) { Converters = { new UtcDateTimeConverter() } };
+        AddTypes(copy, writesKinds: isForState && options.ReferenceHandler is null);
 
-        // A source-generated resolver does not know the types that the extensions need.
-        var resolver = JsonTypeInfoResolver.Combine(options.TypeInfoResolver, FallbackContracts.Resolver)
-            .WithAddedModifier(IncludeTupleItems)
+        var resolver = copy.TypeInfoResolver!
             .WithAddedModifier(RejectUnknownDerivedTypes)
-            .WithAddedModifier(OmitEndlessProperties)
-            .WithAddedModifier(MissingMembers.WriteRequiredNulls)
-            .WithAddedModifier(collections.AdaptProperties);
-        var copy = new JsonSerializerOptions(options)
-        {
-            TypeInfoResolver = isForState ? resolver.WithAddedModifier(OmitOnlyExactDefaults) : resolver,
-            Converters = { new LanguageExtConverters(), collections, new UtcDateTimeConverter() },
-        };
+            .WithAddedModifier(MissingMembers.WriteRequiredNulls);
+        copy.TypeInfoResolver = isForState ? resolver.WithAddedModifier(OmitOnlyExactDefaults) : resolver;
         if (isForState)
         {
             // Only then does a missing member show an older snapshot. Older programs skip a null that they do not know.
@@ -88,8 +111,7 @@ internal static class StateJson
         contract.Properties.Clear();
         foreach (var field in contract.Type.GetFields())
         {
-            var name = contract.Options.PropertyNamingPolicy?.ConvertName(field.Name) ?? field.Name;
-            var item = contract.CreateJsonPropertyInfo(field.FieldType, name);
+            var item = contract.CreateJsonPropertyInfo(field.FieldType, contract.Options.ConvertName(field.Name));
             (item.Get, item.Set, item.AttributeProvider) = (field.GetValue, field.SetValue, field);
             contract.Properties.Add(item);
         }

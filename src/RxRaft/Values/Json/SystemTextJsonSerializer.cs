@@ -8,19 +8,29 @@ namespace RxRaft;
 
 /// <summary>Serializes values as JSON in UTF-8 with System.Text.Json.</summary>
 /// <remarks>
-/// Uses a copy of the options that also supports tuples, and <c>Option</c>, <c>Seq</c>, <c>Arr</c>, <c>Lst</c>, <c>Set</c>,
-/// <c>HashSet</c>, <c>Map</c> and <c>HashMap</c> of LanguageExt. So that all machines read the same value, the sorted collections of .NET
-/// get <see cref="StringComparer.Ordinal"/> for strings, and a local <see cref="DateTime"/> becomes one in UTC. Converters in the options
-/// take precedence. Thread-safe.
+/// Uses a copy of the options that also supports tuples, dictionaries with any keys, and these types of LanguageExt: <c>Option</c>,
+/// <c>Either</c>, <c>Fin</c>, <c>Validation</c>, <c>Error</c>, <c>Seq</c>, <c>Arr</c>, <c>Lst</c>, <c>Set</c>, <c>HashSet</c>, <c>Map</c>
+/// and <c>HashMap</c>. So that all machines read the same value, the sorted collections of .NET get <see cref="StringComparer.Ordinal"/>
+/// for strings, and a local <see cref="DateTime"/> becomes one in UTC. Converters in the options take precedence. Thread-safe.
 /// </remarks>
 public sealed class SystemTextJsonSerializer<T> : ISerializer<T>
 {
+    /// <summary>Whether each value is compared with its copy. Null until the first one is written.</summary>
+    private bool? readsBack;
+
     /// <summary>Creates a serializer for commands, results and queries. It writes the usual JSON.</summary>
     /// <param name="options">By default <see cref="JsonSerializerOptions.Default"/>.</param>
     public SystemTextJsonSerializer(JsonSerializerOptions? options = null) : this(options, isForState: false) { }
 
-    private SystemTextJsonSerializer(JsonSerializerOptions? options, bool isForState) =>
-        Options = StateJson.Extend(options ?? FallbackContracts.DefaultOptions, isForState);
+    private SystemTextJsonSerializer(JsonSerializerOptions? options, bool isForState)
+    {
+        GivenOptions = StateJson.Freeze(options);
+        Options = StateJson.Extend(GivenOptions, isForState);
+        if (isForState) readsBack = false;      // the node reads each snapshot back
+    }
+
+    /// <summary>Those of the application, read-only.</summary>
+    internal JsonSerializerOptions GivenOptions { get; }
 
     internal JsonSerializerOptions Options { get; }
 
@@ -52,13 +62,12 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>
 
     /// <inheritdoc/>
     /// <exception cref="NotSupportedException">System.Text.Json cannot write the type.</exception>
-    /// <exception cref="InvalidOperationException">The value contains an object that would be read back as its base type.</exception>
+    /// <exception cref="InvalidOperationException">The value would be read back with another class or without a member.</exception>
+    /// <remarks>If the declarations do not show that all members are restored, each value but a state is read back and compared.</remarks>
     public void Serialize(T value, IBufferWriter<byte> writer)
     {
-        // Not disposed: Dispose flushes even after an exception, which may have come from the destination.
-        var json = new Utf8JsonWriter(writer);
-        JsonSerializer.Serialize(json, value, Contract);
-        json.Flush();
+        if (readsBack ??= !JsonContractCheck.RestoresAllMembers(typeof(T), Options)) WriteAndCompare(value, writer);
+        else Write(value, writer);
     }
 
     /// <inheritdoc/>
@@ -72,6 +81,24 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>
     /// <inheritdoc/>
     /// <exception cref="JsonException">As for <see cref="Deserialize"/>.</exception>
     public T DeserializeSequence(ReadOnlySequence<byte> bytes) => Read(bytes, ReadSequence);
+
+    private void Write(T value, IBufferWriter<byte> writer)
+    {
+        // Not disposed: Dispose flushes even after an exception, which may have come from the destination.
+        var json = new Utf8JsonWriter(writer);
+        JsonSerializer.Serialize(json, value, Contract);
+        json.Flush();
+    }
+
+    /// <remarks>It does not ask <c>Equals</c>, because that of an entity compares only its id.</remarks>
+    private void WriteAndCompare(T value, IBufferWriter<byte> writer)
+    {
+        var written = new CopyingWriter(writer);
+        Write(value, written);
+        if (ValueDifference.FindInContent(value, Deserialize(written.Copy), "value") is { } path)
+            throw new SerializationLossException($"{path} is read back with another value: "
+                + "add [JsonInclude] and a setter, or a JsonConverter. If it is only a cache, mark it with [JsonIgnore]");
+    }
 
     private T Read<TBytes>(TBytes bytes, Func<TBytes, JsonTypeInfo<T>, T> read)
     {

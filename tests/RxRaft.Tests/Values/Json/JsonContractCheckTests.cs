@@ -19,8 +19,11 @@ public sealed class JsonContractCheckTests
     [InlineData(typeof(Unnamed), "x loses its type UnnamedCase")]
     [InlineData(typeof(Named), "(x as NamedCase).Price.Cents is set by")]
     [InlineData(typeof(ImmutableStack<int>), "x is a stack")]
-    [InlineData(typeof(ImmutableDictionary<(int, int), int>), "x has keys of type")]
-    [InlineData(typeof(IReadOnlyDictionary<(int, int), int>), "x has keys of type")]
+    [InlineData(typeof(OrderedDictionary<(int, int), int>), "x has keys of type")]
+    [InlineData(typeof(IReadOnlyDictionary<Money, int>), "x[].Key.Cents is set by")]
+    [InlineData(typeof(Either<int, Validation<Money, int>>), "((x as Right) as Fail).Cents is set by")]
+    [InlineData(typeof(object), "x is an object")]
+    [InlineData(typeof(Type), "x is code")]
     [InlineData(typeof(IReadOnlyList<PublicField>), "x[].Count is a field")]
     [InlineData(typeof(ImmutableSortedDictionary<string, PublicField>), "x[].Count is a field")]
     [InlineData(typeof(Page), "x.Total belongs to a collection")]
@@ -33,7 +36,7 @@ public sealed class JsonContractCheckTests
     [Theory]
     [InlineData(typeof(Ordinary))]
     [InlineData(typeof(HandWrittenSetter))]
-    [InlineData(typeof((Guid, DateTime?, decimal, Uri, DayOfWeek, byte[], ReadOnlyMemory<int>, JsonElement, JsonObject, object, TimeSpan)))]
+    [InlineData(typeof((Guid, DateTime?, decimal, Uri, DayOfWeek, byte[], ReadOnlyMemory<int>, JsonElement, JsonObject, TimeSpan)))]
     [InlineData(typeof((ImmutableArray<int>, IReadOnlyDictionary<Guid, int>, ImmutableQueue<int>, KeyValuePair<int, int>, Tuple<int>)))]
     [InlineData(typeof((LanguageExt.Unit, System.Reactive.Unit, NodeId, ValueTuple)))]
     public void Ordinary_type_has_no_problems(Type type) => Assert.Equal("", string.Concat(FindProblems(type)));
@@ -47,9 +50,34 @@ public sealed class JsonContractCheckTests
         @"^Lossy cannot be replicated as JSON: state\.Count .*; command\.Cents .*; result\.Count ",
         Assert.Throws<ArgumentException>(new Lossy().RequireSerializableState).Message);
 
+    [Fact]
+    public void Loss_that_no_declaration_shows_is_found_in_the_value()
+    {
+        var serializer = new SystemTextJsonSerializer<Entity>();
+
+        Assert.Equal(1, serializer.Deserialize(serializer.ToBytes(new(1))).Id);
+        Assert.StartsWith(
+            "value.Note is read back", Assert.Throws<SerializationLossException>(() => serializer.ToBytes(Entity.Noted)).Message);
+    }
+
     private static IReadOnlyList<string> FindProblems(Type type, JsonSerializerOptions? options = null) =>
         JsonContractCheck.FindProblems(
             type, StateJson.Extend(options ?? JsonSerializerOptions.Default, isForState: true), "x", refusesCultures: true);
+
+    private sealed class Entity(int id)
+    {
+        private Entity(int id, string note) : this(id) => Note = note;
+
+        public static Entity Noted => new(1, "fragile");
+
+        public int Id { get; } = id;
+
+        public string Note { get; } = "";
+
+        public override bool Equals(object? obj) => (obj as Entity)?.Id == Id;
+
+        public override int GetHashCode() => Id;
+    }
 
     private sealed class Lossy : JsonStateMachine<PrivateSetter, Money, PublicField>
     {

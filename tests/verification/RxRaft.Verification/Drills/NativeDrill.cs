@@ -81,6 +81,8 @@ internal sealed class NativeDrill(DrillSite site, string program) : Drill(
     {
         Expect(await process.SendAsync("/summary"), 200, "sentReports");
         Expect(await process.SendAsync("/observed"), 200, "sentReports");
+        Expect(await process.SendAsync("/echo?number=2"), 200, """left":{"row":2.*overdrawn":{"cents":2.*fail":.1.*inner.*item2":2""");
+        Expect(await process.SendAsync("/echo?number=3"), 200, """right":3.*succ":{"row":3.*success":1.5""");
         PrintEvidence("lock", await WaitForAnswerAsync(process, "/lock", 200, @"^\d+$"));
         await RunToolAsync($"settings set Limits:MaxItems={limit}", Done, "", [Native]);
         await WaitForAnswerAsync(process, "/limit", 200, $"^{limit}$");
@@ -102,7 +104,7 @@ internal sealed class NativeDrill(DrillSite site, string program) : Drill(
             ["Cluster=ledger", .. GetTlsSettings("client-shop"), .. Nodes.Select(node => $"Addresses:{node.Id - 1}={node.RaftEndPoint}")];
         client.Run(settings.Select(setting => $"Raft:{setting}"));
         await WaitUntilHealthyAsync(client);
-        Expect(await client.SendAsync("/bookings?key=report", """{"$type":"report"}"""), 200, @"^\d+$");
+        Expect(await client.SendAsync("/reports?key=report", "{}"), 200, """^{"right":{"count":\d+}}$""");
         await UseFeaturesAsync(client, limit: 20);
         await StopAsync(client);
     }

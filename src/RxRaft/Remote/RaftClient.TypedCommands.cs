@@ -1,0 +1,34 @@
+using System.Collections.Generic;
+using System.Threading;
+using System.Threading.Tasks;
+
+namespace RxRaft;
+
+/// <summary>A remote client whose commands each have their own type of result. Thread-safe: use one for the whole process.</summary>
+/// <typeparam name="TState">The state of a <see cref="JsonStateMachine{TState}"/>.</typeparam>
+public sealed class RaftClient<TState> : RaftClient<TState, ICommand<TState>, RaftResult>, IRaftClient<TState>
+{
+    internal RaftClient(RequestSender sender, IStateMachine<TState, ICommand<TState>, RaftResult> stateMachine)
+        : base(sender, stateMachine) { }
+
+    /// <inheritdoc/>
+    public Task<TResult> ProposeAsync<TResult>(ICommand<TState, TResult> command, CancellationToken cancellationToken = default) =>
+        Propose(command, key: null, TypedCommands.GetResult<TResult>, cancellationToken);
+
+    /// <inheritdoc/>
+    public Task<TResult> ProposeAsync<TResult>(
+        ICommand<TState, TResult> command, string idempotencyKey, CancellationToken cancellationToken = default)
+    {
+        CommandKey.ThrowIfInvalid(idempotencyKey);
+        return Propose(command, idempotencyKey, TypedCommands.GetResult<TResult>, cancellationToken);
+    }
+
+    /// <inheritdoc/>
+    public IAsyncEnumerable<TResult> ProposeInOrder<TResult>(IAsyncEnumerable<ICommand<TState, TResult>> commands) =>
+        TypedCommands.Unwrap<TResult>(base.ProposeInOrder(commands));
+
+    /// <inheritdoc/>
+    public IAsyncEnumerable<TResult> ProposeResumable<TResult>(
+        string name, Func<long, IAsyncEnumerable<ICommand<TState, TResult>>> getRemaining) =>
+        TypedCommands.Unwrap<TResult>(base.ProposeResumable(name, getRemaining));
+}

@@ -1,0 +1,115 @@
+using System.Collections.Generic;
+using System.Diagnostics.CodeAnalysis;
+using System.Linq;
+using System.Reflection;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace RxRaft;
+
+/// <summary>The typed commands of one state machine, by their classes and by their stored names. Thread-safe.</summary>
+/// <remarks>A command is written as <c>{"deposit":{"Amount":5}}</c>, and its result as <c>{"deposit":105}</c>.</remarks>
+[UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Trimming.GeneratedList)]
+internal sealed class CommandTable<TState>
+{
+    private readonly Type machine;
+    private readonly Dictionary<Type, CommandKind<TState>> byType = [];
+    private readonly Dictionary<string, CommandKind<TState>> byName = [];
+
+    /// <param name="machine">The class of the state machine.</param>
+    /// <param name="types">Those that are not commands for the state are skipped.</param>
+    /// <exception cref="InvalidOperationException">There is no command, or one is declared wrongly.</exception>
+    public CommandTable(Type machine, IEnumerable<Type> types)
+    {
+        this.machine = machine;
+        var problems = new List<string>();
+        foreach (var type in types.Where(type => !type.IsAbstract && type.IsAssignableTo(typeof(ICommand<TState>))).Distinct())
+            if (TryAdd(type) is { } problem) problems.Add(problem);
+
+        if (problems.Count > 0)
+            throw new InvalidOperationException($"{machine.Name} cannot use its commands: {string.Join("; ", problems)}");
+        if (byType.Count == 0) throw new InvalidOperationException($"{machine.Name} has no {Contract}: {Remedy}");
+    }
+
+    public IEnumerable<CommandKind<TState>> Kinds => byType.Values;
+
+    public JsonConverter[] Converters => [new CommandConverter(this), new ResultConverter(this)];
+
+    private static string Contract => $"ICommand<{TypeNotKeptException.FormatName(typeof(TState))}, TResult>";
+
+    private static string Remedy => "declare each command in the assembly of the state machine or of its state, "
+        + "or pass the types of all commands to the constructor of JsonStateMachine";
+
+    /// <exception cref="ArgumentException">The state machine does not have this command.</exception>
+    public CommandKind<TState> this[Type command] => byType.TryGetValue(command, out var kind)
+        ? kind
+        : throw new ArgumentException($"{machine.Name} does not know the command {command.Name}: {Remedy}");
+
+    /// <summary>Returns the table of a state machine, also through a wrapper; null if it has no typed commands.</summary>
+    public static CommandTable<TState>? Find<TCommand, TResult>(IStateMachine<TState, TCommand, TResult> stateMachine) =>
+        stateMachine.GetJsonOptions().Converters.OfType<CommandConverter>().FirstOrDefault()?.Table;
+
+    /// <returns>Why the type cannot be a command, with the remedy; null if it was added.</returns>
+    private string? TryAdd(Type type)
+    {
+        var contracts = type.GetInterfaces()
+            .Where(parent => ValueShape.IsOneOf(parent, typeof(ICommand<,>)) && parent.GenericTypeArguments[0] == typeof(TState));
+        if (contracts.ToList() is not [var contract]) return $"{type.Name} needs exactly one type of result: implement {Contract} once";
+        if (type.ContainsGenericParameters) return $"{type.Name} is generic: make it abstract, and derive a command for each type argument";
+        if (type.GetCustomAttribute<RaftCommandAttribute>() is not { Name.Length: > 0 } declaration)
+            return $"{type.Name} has no stored name: add [RaftCommand(\"{JsonNamingPolicy.KebabCaseLower.ConvertName(type.Name)}\")] to it";
+        if (byName.TryGetValue(declaration.Name, out var other))
+            return $"{other.Type} and {type} both have the name '{declaration.Name}': give the newer one another";
+
+        Type[] arguments = [typeof(TState), type, contract.GenericTypeArguments[1]];
+        var kind = (CommandKind<TState>)KeptTypes.CreateHelper(typeof(CommandKind<,,>), type, arguments, declaration);
+        byType.Add(type, kind);
+        byName.Add(kind.Name, kind);
+        return null;
+    }
+
+    /// <summary>Reads the name of a command, and moves to the value after it.</summary>
+    private CommandKind<TState> ReadKind(ref Utf8JsonReader reader)
+    {
+        var name = reader.GetString()!;
+        reader.Read();
+        return byName.TryGetValue(name, out var kind) ? kind : throw new JsonException(
+            $"{machine.Name} has no command '{name}'. A new command needs a FeatureLevel, and a stored name must never change");
+    }
+
+    private sealed class CommandConverter(CommandTable<TState> table) : CaseConverter<ICommand<TState>>
+    {
+        public CommandTable<TState> Table => table;
+
+        public override UnionCase[] Cases => [.. table.Kinds.Select(kind => new UnionCase(kind.Name, kind.Type))];
+
+        public override void Write(Utf8JsonWriter writer, ICommand<TState> value, JsonSerializerOptions options)
+        {
+            var kind = table[value.GetType()];
+            writer.WriteStartObject();
+            writer.WritePropertyName(kind.EncodedName);
+            kind.Write(writer, value, options);
+            writer.WriteEndObject();
+        }
+
+        protected override ICommand<TState> ReadCase(ref Utf8JsonReader reader, JsonSerializerOptions options) =>
+            table.ReadKind(ref reader).ReadCommand(ref reader, options);
+    }
+
+    private sealed class ResultConverter(CommandTable<TState> table) : CaseConverter<RaftResult>
+    {
+        public override UnionCase[] Cases => [.. table.Kinds.Select(kind => new UnionCase(kind.Name, kind.ResultType))];
+
+        public override void Write(Utf8JsonWriter writer, RaftResult value, JsonSerializerOptions options)
+        {
+            var kind = table[value.CommandType];
+            writer.WriteStartObject();
+            writer.WritePropertyName(kind.EncodedName);
+            kind.Write(writer, value, options);
+            writer.WriteEndObject();
+        }
+
+        protected override RaftResult ReadCase(ref Utf8JsonReader reader, JsonSerializerOptions options) =>
+            table.ReadKind(ref reader).ReadResult(ref reader, options);
+    }
+}

@@ -1,0 +1,13 @@
+namespace RxRaft;
+
+/// <summary>The name under which an <see cref="ICommand{TState, TResult}"/> is stored, so that its class can be renamed.</summary>
+/// <param name="name">See <see cref="Name"/>.</param>
+[AttributeUsage(AttributeTargets.Class | AttributeTargets.Struct, Inherited = false)]
+public sealed class RaftCommandAttribute(string name) : Attribute
+{
+    /// <summary>Not empty, and unique in its state machine. Logs and snapshots contain it, so it must never change.</summary>
+    public string Name => name;
+
+    /// <summary>The feature level that has introduced the command. Until it is active, the command is rejected. By default 1.</summary>
+    public int FeatureLevel { get; init; } = 1;
+}
