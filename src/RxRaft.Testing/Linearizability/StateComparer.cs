@@ -11,7 +11,7 @@ internal sealed class StateComparer<TState>(Func<TState, object?> select) : IEqu
     {
         (TState one, TState other) => ValueComparer<TState>.Default.Equals(one, other),
         var (one, other) =>
-            EqualityComparer<TState>.Default.Equals(first, second) || ValueDigest.Compute(one) == ValueDigest.Compute(other),
+            ValueDifference.AreDeclaredEqual(first, second) || ValueDigest.Compute(one) == ValueDigest.Compute(other),
     };
 
     public int GetHashCode(TState state) => select(state) switch

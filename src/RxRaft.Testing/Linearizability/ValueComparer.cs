@@ -16,7 +16,7 @@ internal sealed class ValueComparer<T> : IEqualityComparer<T>
     private ValueComparer() { }
 
     public bool Equals(T? first, T? second) =>
-        EqualityComparer<T>.Default.Equals(first, second) || ValueDigest.Compute(first) == ValueDigest.Compute(second);
+        ValueDifference.AreDeclaredEqual(first, second) || ValueDigest.Compute(first) == ValueDigest.Compute(second);
 
     public int GetHashCode(T value) => ValueDigest.Compute(value).GetHashCode();
 }

@@ -24,7 +24,7 @@ internal sealed class ClientHistoryCheck<TState, TCommand, TResult>(WorkloadDefi
                 for (var index = firstResult; index < end; index++) builder.Process(runner.Events[index]);
             }
 
-            return LinearizabilityChecker.Check(builder.History, definition.Model)
+            return builder.Commands.CheckLinearizability(builder.History, definition)
                 is LinearizabilityResult<TCommand, TResult>.NotLinearizable result
                     ? new SimulationFailure(SimulationFailure.Linearizability, $"{result}")
                     : None;
@@ -65,6 +65,8 @@ internal sealed class ClientHistoryCheck<TState, TCommand, TResult>(WorkloadDefi
 
         public History<TCommand, TResult> History { get; private set; } = History<TCommand, TResult>.Empty;
 
+        public AppliedCommandCheck<TState, TCommand, TResult> Commands { get; } = new(definition.StateMachine);
+
         /// <summary>Records what clients observe of an event. Call this before processing the event's results.</summary>
         public void Process(ScheduleEvent scheduleEvent)
         {
@@ -75,6 +77,7 @@ internal sealed class ClientHistoryCheck<TState, TCommand, TResult>(WorkloadDefi
                     RecordRequests(scheduleEvent, Proposal.Unpack(proposals));
                     break;
                 case ScheduleEvent.ClientRequest { Input: Input.Read(var requests) }: RecordRequests(scheduleEvent, requests); break;
+                case ScheduleEvent.RuntimeReport { Input: Input.TimersDue(_, _, var timers) }: RecordTimers(timers); break;
                 case ScheduleEvent.ApplyCompletion: CompleteWork(scheduleEvent.Node, scheduleEvent.At); break;
             }
         }
@@ -97,7 +100,7 @@ internal sealed class ClientHistoryCheck<TState, TCommand, TResult>(WorkloadDefi
             switch (effect)
             {
                 case Effect.Apply(var entries):
-                    var (newState, outcomes) = definition.StateMachine.Apply(stateMachine.StateAfterPendingWork, entries);
+                    var (newState, outcomes) = Commands.Apply(stateMachine.StateAfterPendingWork, entries);
                     EnqueueWork(
                         stateMachine, newState,
                     toSeq(entries).Zip(outcomes).Bind(pair => GetCommandResult(pair.Item1, pair.Item2)).Strict());
@@ -165,6 +168,12 @@ internal sealed class ClientHistoryCheck<TState, TCommand, TResult>(WorkloadDefi
         {
             foreach (var proposal in proposals)
                 if (proposal.Payload is Payload.Command command) RecordCommand(scheduleEvent, command);
+        }
+
+        private void RecordTimers(Seq<Proposal> timers)
+        {
+            foreach (var timer in timers)
+                if (timer.Payload is Payload.Command command) Commands.AddTimer(Commands.CommandSerializer.Deserialize(command.Bytes));
         }
 
         /// <summary>All requests with one idempotency key are one call, which ends with the first result.</summary>

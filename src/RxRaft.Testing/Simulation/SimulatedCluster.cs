@@ -107,6 +107,9 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     public RaftNode<TState, TCommand, TResult> GetNode<TState, TCommand, TResult>(NodeId node) =>
         (RaftNode<TState, TCommand, TResult>)this[node];
 
+    /// <inheritdoc cref="GetNode{TState, TCommand, TResult}"/>
+    public RaftNode<TState> GetNode<TState>(NodeId node) => (RaftNode<TState>)this[node];
+
     /// <summary>Returns whether a node runs at the moment.</summary>
     public bool IsRunning(NodeId node) => nodesById[node].IsRunning;
 

@@ -75,7 +75,7 @@ public sealed record SimulatedClusterOptions
 
     /// <summary>Returns these options with a replicated state machine on every node.</summary>
     /// <remarks>
-    /// <see cref="SimulatedCluster.GetNode"/> returns the nodes with their state machine. See also
+    /// <c>GetNode</c> returns the nodes with their state machine. See also
     /// <see cref="StateMachineCluster{TState, TCommand, TResult}"/>.
     /// </remarks>
     public SimulatedClusterOptions WithStateMachine<TState, TCommand, TResult>(IStateMachine<TState, TCommand, TResult> stateMachine) =>

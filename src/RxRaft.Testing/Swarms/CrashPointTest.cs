@@ -46,7 +46,8 @@ public sealed class CrashPointTest<TState, TCommand, TResult>(WorkloadDefinition
     /// </exception>
     public IReadOnlyList<CrashPoint> FindCrashPoints(ulong seed)
     {
-        using var cluster = CreateCluster(seed);
+        var commands = new AppliedCommandCheck<TState, TCommand, TResult>(definition.StateMachine);
+        using var cluster = CreateCluster(commands, seed);
         var points = Seq<CrashPoint>();
         using var subscription = cluster.Cluster.StartingEffects.Subscribe(starting =>
         {
@@ -55,7 +56,7 @@ public sealed class CrashPointTest<TState, TCommand, TResult>(WorkloadDefinition
             if (starting.Effect is Effect.Persist)
                 points += Seq(new CrashPoint(number, CrashMoment.WriteLost), new CrashPoint(number, CrashMoment.WriteCompleted));
         });
-        StartWorkload(cluster, new SeededRandom(seed).Fork());
+        StartWorkload(cluster, commands, new SeededRandom(seed).Fork());
         cluster.Cluster.RunFor(Duration);
         return points.ToValueList();
     }
@@ -69,7 +70,8 @@ public sealed class CrashPointTest<TState, TCommand, TResult>(WorkloadDefinition
     /// <param name="onCreated">Receives the cluster before it starts, for example to subscribe to its events.</param>
     public SimulationResult Run(ulong seed, CrashPoint point, Action<SimulatedCluster>? onCreated = null)
     {
-        using var cluster = CreateCluster(seed);
+        var commands = new AppliedCommandCheck<TState, TCommand, TResult>(definition.StateMachine);
+        using var cluster = CreateCluster(commands, seed);
         var getReasons = ReasonCounts.StartCounting(cluster.Cluster);
         var crash      = Option<SimulationEvent.Crashed>.None;
         using var restarts = cluster.Cluster.Events.OfType<SimulationEvent.Crashed>().Subscribe(crashed =>
@@ -80,7 +82,7 @@ public sealed class CrashPointTest<TState, TCommand, TResult>(WorkloadDefinition
         onCreated?.Invoke(cluster.Cluster);
         cluster.Cluster.CrashAt(point);
         var failure = RunWorkload(
-            cluster, seed, isOver: current => crash.Exists(crashed => current.Now > crashed.At + DurationAfterCrash));
+            cluster, commands, seed, isOver: current => crash.Exists(crashed => current.Now > crashed.At + DurationAfterCrash));
         if (failure.IsNone && crash.IsNone && point.EffectNumber > 0)
             failure = new SimulationFailure("Crash point", $"no node reached the crash point {point}");
         var description = crash.Match(
@@ -89,12 +91,13 @@ public sealed class CrashPointTest<TState, TCommand, TResult>(WorkloadDefinition
     }
 
     private Option<SimulationFailure> RunWorkload(
-        StateMachineCluster<TState, TCommand, TResult> cluster, ulong seed, Func<SimulatedCluster, bool> isOver)
+        StateMachineCluster<TState, TCommand, TResult> cluster, AppliedCommandCheck<TState, TCommand, TResult> commands, ulong seed,
+        Func<SimulatedCluster, bool> isOver)
     {
         try
         {
             var leaseCheck = new LeaseCheck(cluster.Cluster);
-            var workload = StartWorkload(cluster, new SeededRandom(seed).Fork());
+            var workload = StartWorkload(cluster, commands, new SeededRandom(seed).Fork());
             cluster.Cluster.TryRunUntil(isOver, Duration);
             cluster.Cluster.Start();
             FinalChecks.RequireRecovery(RecoveryTimeout, cluster, workload);
@@ -106,11 +109,11 @@ public sealed class CrashPointTest<TState, TCommand, TResult>(WorkloadDefinition
         }
     }
 
-    private StateMachineCluster<TState, TCommand, TResult> CreateCluster(ulong seed)
+    private StateMachineCluster<TState, TCommand, TResult> CreateCluster(IStateMachine<TState, TCommand, TResult> stateMachine, ulong seed)
     {
         var options = SimulatedClusterOptions.Create(nodes: 3, seed) with
         {
-            CheckDeterminism = definition.CheckDeterminism,
+            CheckDeterminism = definition.CheckDeterminism && DeterminismChecks.IsNeeded(definition.StateMachine),
             NewMembers = [new NodeId(4)],
             Storage = SlowStorage,
             Step = AlgorithmFactory(),
@@ -120,11 +123,12 @@ public sealed class CrashPointTest<TState, TCommand, TResult>(WorkloadDefinition
                 Limits = new Limits { SnapshotChunkBytes = 60, MaxInflightChunks = 2 },
             },
         };
-        return new(options, definition.StateMachine, new HistoricalScheduler(), definition.NodeStateComparer);
+        return new(options, stateMachine, new HistoricalScheduler(), definition.NodeStateComparer);
     }
 
     private Workload<TState, TCommand, TResult> StartWorkload(
-        StateMachineCluster<TState, TCommand, TResult> stateMachineCluster, SeededRandom random)
+        StateMachineCluster<TState, TCommand, TResult> stateMachineCluster, AppliedCommandCheck<TState, TCommand, TResult> commands,
+        SeededRandom random)
     {
         var cluster = stateMachineCluster.Cluster;
         ScheduleRequest(TimeSpan.FromMilliseconds(500), (leader, _) => leader.Operators.TryAddMember(new NodeId(4)));
@@ -133,6 +137,7 @@ public sealed class CrashPointTest<TState, TCommand, TResult>(WorkloadDefinition
         cluster.Start();
         return new Workload<TState, TCommand, TResult>(stateMachineCluster, definition, random)
         {
+            CommandCheck = commands,
             RequestTimeout = TimeSpan.FromMilliseconds(300),
         }.StartClients(ClientCount);
 

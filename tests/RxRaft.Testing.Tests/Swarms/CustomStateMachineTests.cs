@@ -57,7 +57,7 @@ public sealed class CustomStateMachineTests
     [Fact]
     public void Default_comparer_sees_the_content_of_a_collection()
     {
-        var (comparer, empty) = (RegisterWorkload.Model.StateComparer, ImmutableDictionary<string, int>.Empty);
+        var (comparer, empty) = (RegisterWorkload.StateComparer, ImmutableDictionary<string, int>.Empty);
         var (state, same) = (empty.Add("a", 1).Add("b", 2), empty.Add("b", 2).Add("a", 1));
 
         Assert.True(comparer.Equals(state, same));
@@ -122,12 +122,12 @@ public sealed class CustomStateMachineTests
     /// <summary>Expects the new value before the old one.</summary>
     private sealed class ReversedModel : ISequentialModel<ImmutableDictionary<string, int>, int, ImmutableList<int>>
     {
-        public ImmutableDictionary<string, int> InitialState => RegisterWorkload.Model.InitialState;
+        public ImmutableDictionary<string, int> InitialState => RegisterWorkload.StateMachine.InitialState;
 
         public (ImmutableDictionary<string, int> State, ImmutableList<int> Result) Apply(
             ImmutableDictionary<string, int> state, int command)
         {
-            var (next, result) = RegisterWorkload.Model.Apply(state, command);
+            var (next, result) = RegisterWorkload.StateMachine.Apply(state, command, default);
             return (next, result.Reverse());
         }
     }

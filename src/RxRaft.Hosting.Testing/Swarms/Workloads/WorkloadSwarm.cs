@@ -106,7 +106,6 @@ internal sealed record WorkloadSwarm<TState, TCommand, TResult>(WorkloadDefiniti
         SimulationFailure.Linearizability => RunCheck.ForLinearizability(Definition with
         {
             StateMachine = new ProgramVersions<TState, TCommand, TResult>(Definition.StateMachine).New,     // it has all levels
-            Model = Definition.Model,
         }),
         _ => RunCheck.PropertiesOnly,
     };

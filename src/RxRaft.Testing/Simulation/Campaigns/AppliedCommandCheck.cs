@@ -4,12 +4,14 @@ using System.Linq;
 namespace RxRaft.Testing;
 
 /// <summary>Checks what clients were told about their commands and streams against the calls of the state machine that it wraps.</summary>
-/// <remarks>It recognizes a command by its bytes. So it skips commands that a workload has generated more than once.</remarks>
+/// <remarks>It recognizes a command by its bytes. So it skips commands that a workload has generated twice, or a timer has.</remarks>
 internal sealed class AppliedCommandCheck<TState, TCommand, TResult>(IStateMachine<TState, TCommand, TResult> stateMachine)
     : StateMachineWrapper<TState, TCommand, TResult>(stateMachine)
 {
     private readonly Dictionary<LogIndex, TCommand> applied = [];       // by any node
     private readonly Dictionary<LogIndex, TResult> results = [];
+    private readonly SortedDictionary<LogIndex, ApplyContext> contexts = [];
+    private readonly System.Collections.Generic.HashSet<string> timerCommands = [];
     private readonly List<TCommand> proposed = [];
     private readonly List<(TCommand[] Commands, int Certain, int Possible)> streams = [];
     private readonly List<(TCommand Command, bool IsCertain, bool IsPossible)> requests = [];
@@ -17,17 +19,41 @@ internal sealed class AppliedCommandCheck<TState, TCommand, TResult>(IStateMachi
     /// <summary>The commands that any node has applied without an exception.</summary>
     public IReadOnlyDictionary<LogIndex, TCommand> Applied => applied;
 
-    /// <summary>The results of those commands, in any order.</summary>
-    public IEnumerable<TResult> Results => results.Values;
+    /// <summary>The same commands in their order, each with its context.</summary>
+    public IEnumerable<(TCommand Command, ApplyContext Context)> Log => contexts.Select(entry => (applied[entry.Key], entry.Value));
 
     public override (TState State, TResult Result) Apply(TState state, TCommand command, ApplyContext context)
     {
+        if (context.IsLookahead) AddTimer(command);      // a leader tries each one before it appends it
+
         var result = base.Apply(state, command, context);
         if (context.IsLookahead) return result;
 
-        applied[context.Index] = command;
-        results[context.Index] = result.Result;
+        // The check of determinism repeats the call, with other orders and under another culture.
+        applied.TryAdd(context.Index, command);
+        results.TryAdd(context.Index, result.Result);
+        contexts.TryAdd(context.Index, context);
         return result;
+    }
+
+    /// <summary>Checks a history. Only an independent model without timers allows a search that ignores the order of the log.</summary>
+    public LinearizabilityResult<TCommand, TResult> CheckLinearizability(
+        History<TCommand, TResult> history, WorkloadDefinition<TState, TCommand, TResult> definition) =>
+        definition.Model is { } model && timerCommands.Count == 0
+            ? LinearizabilityChecker.CheckWithHint(RemoveUnapplied(history), model, results.Values)
+            : new LogOrderCheck<TState, TCommand, TResult>(definition, this).Check(history);
+
+    /// <summary>Records the command of a timer, which may be applied any number of times.</summary>
+    public void AddTimer(TCommand command) => timerCommands.Add(GetAppliedBytes(command));
+
+    /// <summary>Describes a command that no timer has, and that was applied more often than requested; null if there is none.</summary>
+    public string? FindUnrequested(History<TCommand, TResult> history)
+    {
+        var requested = history.Operations.ToLookup(operation => GetBytes(operation.Command));
+        return applied.Values.GroupBy(GetAppliedBytes)
+            .Where(same => !timerCommands.Contains(same.Key) && same.Count() > requested[same.Key].Count())
+            .Select(same => TextFormat.Invariant($"{same.First()}: applied {same.Count()} times, requested {requested[same.Key].Count()}"))
+            .FirstOrDefault();
     }
 
     /// <summary>Whether a command with this result is the one that was applied at an index. Compares by value.</summary>
@@ -82,7 +108,7 @@ internal sealed class AppliedCommandCheck<TState, TCommand, TResult>(IStateMachi
             var bytes = GetBytes(command);
             var problem = indexes[bytes].Count() switch
             {
-                _ when copies[bytes].Count() != 1 => null,
+                _ when copies[bytes].Count() != 1 || timerCommands.Contains(bytes) => null,
                 0 when isCertain => "was answered, but never applied",
                 1 when !isPossible => "was applied, although its client was told that it had no effect",
                 > 1 => "was applied more than once",
@@ -105,7 +131,7 @@ internal sealed class AppliedCommandCheck<TState, TCommand, TResult>(IStateMachi
         foreach (var (commands, certain, possible) in streams)
         {
             var found = commands.Select(GetBytes).Index()
-                .Where(command => copies[command.Item].Count() == 1)
+                .Where(command => copies[command.Item].Count() == 1 && !timerCommands.Contains(command.Item))
                 .Select(command => (Number: command.Index, Indexes: indexes[command.Item].ToArray())).ToArray();
             if (FindProblem(found, certain, possible) is not { } problem) continue;
 
@@ -116,8 +142,7 @@ internal sealed class AppliedCommandCheck<TState, TCommand, TResult>(IStateMachi
         return None;
     }
 
-    private static bool AreEqual<T>(T first, T second) =>
-        EqualityComparer<T>.Default.Equals(first, second) || ValueDigest.Compute(first) == ValueDigest.Compute(second);
+    private static bool AreEqual<T>(T first, T second) => ValueComparer<T>.Default.Equals(first, second);
 
     private static string? FindProblem((int Number, LogIndex[] Indexes)[] commands, int certain, int possible)
     {
@@ -134,7 +159,7 @@ internal sealed class AppliedCommandCheck<TState, TCommand, TResult>(IStateMachi
         (proposed.ToLookup(GetBytes), applied.ToLookup(entry => GetAppliedBytes(entry.Value), entry => entry.Key));
 
     /// <summary>A node gets a copy of the command, whose bytes may differ: for example in the order of a hash collection.</summary>
-    private string GetBytes(TCommand command) => GetAppliedBytes(CommandSerializer.Deserialize(CommandSerializer.ToBytes(command)));
+    public string GetBytes(TCommand command) => GetAppliedBytes(CommandSerializer.Deserialize(CommandSerializer.ToBytes(command)));
 
-    private string GetAppliedBytes(TCommand command) => Convert.ToBase64String(CommandSerializer.ToBytes(command).Span);
+    public string GetAppliedBytes(TCommand command) => Convert.ToBase64String(CommandSerializer.ToBytes(command).Span);
 }

@@ -86,11 +86,9 @@ internal sealed class Workload<TState, TCommand, TResult>(
         }
     }
 
-    /// <summary>Checks whether the recorded history is linearizable.</summary>
+    /// <summary>Checks whether the recorded history is linearizable. That needs a model, or the <see cref="CommandCheck"/>.</summary>
     public LinearizabilityResult<TCommand, TResult> CheckLinearizability() =>
-        CommandCheck is { } check
-            ? LinearizabilityChecker.CheckWithHint(check.RemoveUnapplied(History), definition.Model, check.Results)
-            : LinearizabilityChecker.Check(History, definition.Model);
+        CommandCheck?.CheckLinearizability(History, definition) ?? LinearizabilityChecker.Check(History, definition.Model!);
 
     private async Task RunClient(int client)
     {

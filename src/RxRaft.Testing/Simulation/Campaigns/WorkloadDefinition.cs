@@ -1,5 +1,4 @@
 using System.Collections.Generic;
-using System.Linq;
 
 namespace RxRaft.Testing;
 
@@ -12,24 +11,18 @@ namespace RxRaft.Testing;
 /// Returns the next command of a client, at random. The number is different for every command. The state is one that some
 /// node has applied. Tests detect more defects if commands write their number into the state.
 /// </param>
-public sealed record WorkloadDefinition<TState, TCommand, TResult>(
+public record WorkloadDefinition<TState, TCommand, TResult>(
     IStateMachine<TState, TCommand, TResult> StateMachine, Func<SeededRandom, int, TState, TCommand> GenerateCommand)
 {
-    private readonly ISequentialModel<TState, TCommand, TResult>? model;
-
     /// <summary>
-    /// Defines the correct results, as if all commands ran one after another. By default the state machine itself: then the
-    /// test finds defects of the cluster, but not of the state machine. That default passes zero as <see cref="ApplyContext.ElapsedTime"/>
-    /// and <see cref="ApplyContext.Index"/>, so it does not suit results that depend on them.
+    /// Defines the correct results, as if all commands ran one after another. By default null: the state machine itself does, with the
+    /// times and the timers that the log shows. Then the test finds defects of the cluster, but not of the state machine.
     /// </summary>
     /// <remarks>
-    /// The check is much faster for a model with <see cref="ISequentialModel{TState, TCommand, TResult}.GetPartitionKey"/>.
+    /// A model also gets the commands of timers, but no time. Its check is much faster if it implements
+    /// <see cref="ISequentialModel{TState, TCommand, TResult}.GetPartitionKey"/>.
     /// </remarks>
-    public ISequentialModel<TState, TCommand, TResult> Model
-    {
-        get => model ?? new StateMachineModel(StateMachine, StateComparer);
-        init => model = value;
-    }
+    public ISequentialModel<TState, TCommand, TResult>? Model { get; init; }
 
     /// <summary>Compares states. By default as nodes do: by value, and only what <c>GetComparedValue</c> selects.</summary>
     /// <remarks>Not used if <see cref="Model"/> is set: it has its own.</remarks>
@@ -55,21 +48,15 @@ public sealed record WorkloadDefinition<TState, TCommand, TResult>(
     public bool CheckDeterminism { get; init; } = true;
 
     /// <summary>Compares the states of nodes. A model that has no comparer of its own does not know what the nodes leave out.</summary>
-    internal IEqualityComparer<TState> NodeStateComparer => Model.StateComparer is var own && own != ValueComparer<TState>.Default
-        ? own
-        : new StateComparer<TState>(StateMachine.GetComparedValue);
-
-    private sealed class StateMachineModel(
-        IStateMachine<TState, TCommand, TResult> stateMachine, IEqualityComparer<TState> stateComparer)
-        : ISequentialModel<TState, TCommand, TResult>
-    {
-        public IEqualityComparer<TState> StateComparer => stateComparer;
-
-        public TState InitialState => Enumerable
-            .Range(stateMachine.MinFeatureLevel + 1, stateMachine.MaxFeatureLevel - stateMachine.MinFeatureLevel)
-            .Aggregate(stateMachine.InitialState, stateMachine.UpgradeState);
-
-        public (TState State, TResult Result) Apply(TState state, TCommand command) =>
-            stateMachine.Apply(state, command, new(stateMachine.MaxFeatureLevel, TimeSpan.Zero, LogIndex.Zero));
-    }
+    internal IEqualityComparer<TState> NodeStateComparer =>
+        (Model?.StateComparer ?? StateComparer) is var own && own != ValueComparer<TState>.Default
+            ? own
+            : new StateComparer<TState>(StateMachine.GetComparedValue);
 }
+
+/// <summary>Defines a test of a <see cref="JsonStateMachine{TState}"/>, whose commands each have their own type of result.</summary>
+/// <typeparam name="TState">The state of the state machine.</typeparam>
+/// <inheritdoc cref="WorkloadDefinition{TState, TCommand, TResult}" path="/param"/>
+public sealed record WorkloadDefinition<TState>(
+    IStateMachine<TState, ICommand<TState>, RaftResult> StateMachine, Func<SeededRandom, int, TState, ICommand<TState>> GenerateCommand)
+    : WorkloadDefinition<TState, ICommand<TState>, RaftResult>(StateMachine, GenerateCommand);

@@ -1,13 +1,22 @@
 using System.Collections.Generic;
+using System.Linq;
 using System.Threading.Tasks;
 using static RxRaft.Testing.VersionComparison;
 
 namespace RxRaft.Testing;
 
 /// <summary>One version of a state machine. It records the outcome of each command, for a comparison with another version.</summary>
-internal sealed class RecordingStateMachine<TState, TCommand, TResult>(WorkloadDefinition<TState, TCommand, TResult> definition)
+internal sealed class RecordingStateMachine<TState, TCommand, TResult>(
+    WorkloadDefinition<TState, TCommand, TResult> definition, SkippedTime skipped)
     : StateMachineWrapper<TState, TCommand, TResult>(definition.StateMachine)
 {
+    /// <summary>A recurring timer never ends, and the cluster may have to apply each one that a skip passes.</summary>
+    private const int MaxSkippedTimers = 1_000;
+
+    /// <summary>A later timer means "never", and would overflow the clocks.</summary>
+    private static readonly TimeSpan MaxSkip = TimeSpan.FromDays(50 * 365);
+
+    private readonly System.Collections.Generic.HashSet<Type?> appliedTypes = [], comparedTypes = [];
     private readonly SortedDictionary<LogIndex, Outcome> outcomes = [];
     private readonly List<LogPosition> applied = [];
     private TState latestState = definition.StateMachine.InitialState;
@@ -17,22 +26,52 @@ internal sealed class RecordingStateMachine<TState, TCommand, TResult>(WorkloadD
     /// <summary>The entries for which any node has called <see cref="Apply"/> of this version.</summary>
     public IEnumerable<LogPosition> Applied => applied;
 
+    /// <summary>That of the highest entry that this version has applied.</summary>
+    public ApplyContext LatestContext { get; private set; }
+
+    /// <summary>Whether any state has had a timer.</summary>
+    public bool HasTimers { get; private set; }
+
+    public IEnumerable<string> NeverApplied => GetCommandTypes().Except(appliedTypes).Select(type => type!.Name);
+
+    public IEnumerable<string> NeverCompared => GetCommandTypes().Except(comparedTypes).Select(type => type!.Name);
+
+    public override Option<Timer<TCommand>> GetNextTimer(TState state)
+    {
+        var timer = base.GetNextTimer(state);
+        HasTimers |= timer.IsSome;
+        return timer.Map(skipped.SubtractFrom);
+    }
+
     public override (TState State, TResult Result) Apply(TState state, TCommand command, ApplyContext context)
     {
+        context = skipped.AddTo(context);
         if (context.IsLookahead) return base.Apply(state, command, context);
 
         applied.Add(new(context.Term, context.Index));
+        appliedTypes.Add(command?.GetType());
         try
         {
-            (latestState, var result) = base.Apply(state, command, context);
-            outcomes[context.Index] = new(command, latestState, result, null);
-            return (latestState, result);
+            var (next, result) = base.Apply(state, command, context);
+            outcomes[context.Index] = new(command, next, result, null);
+            if (context.Index > LatestContext.Index) (latestState, LatestContext) = (next, context);
+            return (next, result);
         }
         catch (Exception failure)
         {
             outcomes[context.Index] = new(command, state, default, failure.GetType().Name);
             throw;
         }
+    }
+
+    /// <summary>Lets the time pass until a timer with an untested type of command is due, or else a number of timers.</summary>
+    public void SkipToTimer(int count)
+    {
+        var timers = FindComingTimers();
+        if (timers is []) return;
+
+        var untested = timers.FindIndex(timer => !comparedTypes.Contains(timer.Command));
+        skipped.Skip(timers[untested >= 0 ? untested : Math.Min(count, timers.Count) - 1].Wait);
     }
 
     /// <summary>Proposes a random command at a node that runs this version.</summary>
@@ -55,6 +94,8 @@ internal sealed class RecordingStateMachine<TState, TCommand, TResult>(WorkloadD
         {
             if (!old.outcomes.Remove(index, out var oldOutcome)) continue;
 
+            comparedTypes.Add(outcome.Command?.GetType());
+            old.comparedTypes.Add(oldOutcome.Command?.GetType());
             var difference = CompareExceptions(oldOutcome.ExceptionType, outcome.ExceptionType)
                 ?? CompareStates((old.StateSerializer, oldOutcome.State), (StateSerializer, outcome.State), GetComparedValue);
             if (outcome.ExceptionType is null)
@@ -67,4 +108,42 @@ internal sealed class RecordingStateMachine<TState, TCommand, TResult>(WorkloadD
 
         return null;
     }
+
+    /// <summary>Returns the timers that would fire if no client sent a command, each with its time from now.</summary>
+    private List<(TimeSpan Wait, Type? Command)> FindComingTimers()
+    {
+        var (state, start, wait) = (latestState, LatestContext, TimeSpan.Zero);
+        var timers = new List<(TimeSpan, Type?)>();
+        try
+        {
+            while (timers.Count < MaxSkippedTimers && FindTimers(state, start) is [var (due, command), ..] && due < MaxSkip)
+            {
+                wait = Durations.Max(wait, due);
+                timers.Add((wait, command?.GetType()));
+                var context = start with { ElapsedTime = start.ElapsedTime + wait, WallClock = start.WallClock + wait };
+                state = base.Apply(state, command, context with { Index = start.Index + timers.Count, IsLookahead = true }).State;
+            }
+        }
+        catch (Exception)
+        {
+            // The cluster comes to the same timer, and the versions are compared there.
+        }
+
+        return timers;
+    }
+
+    /// <summary>Returns the next timer of each clock, the earlier one first.</summary>
+    private List<(TimeSpan Wait, TCommand Command)> FindTimers(TState state, ApplyContext now)
+    {
+        var next = base.GetNextTimer(state).IfNone(default(Timer<TCommand>));
+        var timers = new List<(TimeSpan Wait, TCommand Command)>();
+        foreach (var (due, command) in next.AtElapsedTime) timers.Add((Durations.Max(due, now.ElapsedTime) - now.ElapsedTime, command));
+        foreach (var (due, command) in next.AtWallClock) timers.Add((due - now.WallClock, command));
+        return [.. timers.OrderBy(timer => timer.Wait)];
+    }
+
+    private IEnumerable<Type?> GetCommandTypes() => CommandTable<TState>.Find(this)?.Kinds.Select(kind => kind.Type)
+        ?? (ValueShape.IsLibraryType(typeof(TCommand)) ? [] : DeclaredPart.FindDerivedTypes(typeof(TCommand))
+            .Union(DeclaredPart.FindDerivedTypes(typeof(TCommand), definition.StateMachine.GetType().Assembly))
+            .Append(typeof(TCommand)).Where(type => !type.IsAbstract));
 }

@@ -10,6 +10,9 @@ public static class RollingUpgradeTest
 {
     private const int CommandsPerStep = 12;
 
+    /// <summary>In each deployment, a state machine with timers gets these further steps, for what follows its deadlines.</summary>
+    private const int StepsForTimers = 16;
+
     /// <summary>
     /// Runs both versions in a simulated cluster of three nodes, with commands at every node and frequent snapshots. Node by node, it
     /// deploys the new version with the feature level held back, rolls it back, deploys it again, and restarts it at the new level.
@@ -18,15 +21,17 @@ public static class RollingUpgradeTest
     /// <param name="oldVersion">The released state machine, and commands for it.</param>
     /// <param name="newVersion">The new one, whose types may differ. Its commands should include old and new kinds.</param>
     /// <param name="seed">The seed of the cluster and of the commands. Try several.</param>
+    /// <returns>The time that the test has covered, and the types of command that it has not.</returns>
     /// <exception cref="PropertyViolationException">
     /// The versions reached different states or results, or one could not read what the other wrote. Names the command and the member.
     /// </exception>
     /// <exception cref="LivenessException">The cluster did not answer, or did not reach the new feature level.</exception>
     /// <remarks>
     /// Runs once from each level that both versions support, in virtual time on the calling thread. The cluster always begins at the lowest
-    /// level of the old version, so the new one meets what remains of that level in states and stored results.
+    /// level of the old version, so the new one meets what remains of that level in states and stored results. Between commands,
+    /// both clocks of <see cref="ApplyContext"/> skip to coming timers, by up to 50 years or 1,000 timers at a time.
     /// </remarks>
-    public static void Run<TOldState, TOldCommand, TOldResult, TState, TCommand, TResult>(
+    public static RollingUpgradeResult Run<TOldState, TOldCommand, TOldResult, TState, TCommand, TResult>(
         WorkloadDefinition<TOldState, TOldCommand, TOldResult> oldVersion, WorkloadDefinition<TState, TCommand, TResult> newVersion,
         ulong seed = 1)
     {
@@ -34,15 +39,20 @@ public static class RollingUpgradeTest
         ArgumentNullException.ThrowIfNull(newVersion);
         var highest = oldVersion.StateMachine.MaxFeatureLevel;
         var lowest = Math.Max(oldVersion.StateMachine.MinFeatureLevel, newVersion.StateMachine.MinFeatureLevel);
-        for (var level = Math.Min(lowest, highest); level <= highest; level++) RunFromLevel(oldVersion, newVersion, level, seed);
+        var runs = new List<RollingUpgradeResult>();
+        for (var level = Math.Min(lowest, highest); level <= highest; level++) runs.Add(RunFromLevel(oldVersion, newVersion, level, seed));
+
+        var untested = runs[0].UntestedCommands.Where(name => runs.All(run => run.UntestedCommands.Contains(name)));
+        return new(untested.ToValueList(), runs.Max(run => run.Duration));
     }
 
-    private static void RunFromLevel<TOldState, TOldCommand, TOldResult, TState, TCommand, TResult>(
+    private static RollingUpgradeResult RunFromLevel<TOldState, TOldCommand, TOldResult, TState, TCommand, TResult>(
         WorkloadDefinition<TOldState, TOldCommand, TOldResult> oldVersion, WorkloadDefinition<TState, TCommand, TResult> newVersion,
         int level, ulong seed)
     {
-        var oldProgram = new RecordingStateMachine<TOldState, TOldCommand, TOldResult>(oldVersion);
-        var newProgram = new RecordingStateMachine<TState, TCommand, TResult>(newVersion);
+        var skipped = new SkippedTime();
+        var oldProgram = new RecordingStateMachine<TOldState, TOldCommand, TOldResult>(oldVersion, skipped);
+        var newProgram = new RecordingStateMachine<TState, TCommand, TResult>(newVersion, skipped);
         var options = SimulatedClusterOptions.Create(nodes: 3, seed).WithStateMachine(oldProgram) with
         {
             Protocol = ProtocolOptions.Paper with
@@ -69,6 +79,7 @@ public static class RollingUpgradeTest
         Deploy(isNew: true, limit: null);
         WaitForSnapshotsAt(newProgram.MaxFeatureLevel);
         Deploy(isNew: true, limit: null);
+        return new([.. oldProgram.NeverCompared.Union(newProgram.NeverApplied).Order(StringComparer.Ordinal)], cluster.Now + skipped.Total);
 
         void Deploy(bool isNew, int? limit)
         {
@@ -83,11 +94,27 @@ public static class RollingUpgradeTest
                 cluster.Restart(node);
                 RepeatKeys(node);
                 SendCommands();
+                if (node == cluster.Nodes[0] && HasTimers())
+                    for (var step = 0; step < StepsForTimers; step++) SendCommands();
             }
+        }
+
+        bool HasTimers() => oldProgram.HasTimers || newProgram.HasTimers;
+
+        // Not in every step, so that commands also meet deadlines that have not passed. And only after the first upgrade, so that a
+        // timer that fires just once meets both versions. The next command wakes the leader.
+        void SkipTime()
+        {
+            if (!HasTimers() || newProgram.LatestContext == default || random.NextBool(0.5)) return;
+
+            var count = random.NextBool(0.75) ? 1 : 1 + random.NextInt(64);
+            if (newProgram.LatestContext.Index > oldProgram.LatestContext.Index) newProgram.SkipToTimer(count);
+            else oldProgram.SkipToTimer(count);
         }
 
         void SendCommands()
         {
+            SkipTime();
             for (var i = 0; i < CommandsPerStep; i++)
             {
                 var key = i % 4 == 0 ? TextFormat.Invariant($"key {commandCount}") : null;

@@ -5,6 +5,8 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Linq;
 using System.Reactive.Concurrency;
+using System.Runtime.ExceptionServices;
+using LanguageExt.Common;
 
 namespace RxRaft.Tests;
 
@@ -22,6 +24,26 @@ public sealed class DeterminismCheckTests
     [Fact]
     public void New_guid_in_a_result_is_reported_even_with_a_single_node() =>
         Assert.Matches("different result.Id when it is applied", Run(0, (state, _) => (state, new Order(Guid.NewGuid(), default)), 1));
+
+    [Fact]
+    public void New_guid_in_a_failed_Fin_is_reported_although_all_failures_are_equal() =>
+        Assert.Matches("different result.Fail.Message", Run(0, (state, _) => (state, FinFail<int>($"{Guid.NewGuid()}"))));
+
+    [Fact]
+    public void Stack_trace_in_an_error_does_not_count()
+    {
+        static Fin<int> Parse() => Error.New(ExceptionDispatchInfo.SetRemoteStackTrace(new FormatException("no"), $"{Guid.NewGuid()}"));
+
+        Assert.Null(Run(FinSucc(0), (_, _) => (Parse(), Parse())));
+    }
+
+    [Fact]
+    public void Rule_that_asks_a_stored_error_for_its_exception_is_reported() => Assert.Matches(
+        "the exception in an Error", Run(Error.New("none"), (state, _) => (Error.New(new FormatException()), state.Is<FormatException>())));
+
+    [Fact]
+    public void Order_of_a_hash_set_of_a_private_type_is_reported() => Assert.Matches(OtherOrder, Run(
+        HashSet(new Order(Guid.AllBitsSet, default), new Order(default, DateTime.UnixEpoch)), (state, _) => (state, state.First())));
 
     [Fact]
     public void Exception_with_a_random_message_is_reported() =>

@@ -1,0 +1,85 @@
+using System.Linq;
+
+namespace RxRaft.Tests;
+
+/// <summary>A positive command adds to a sum, 0 reads it, and a timer resets it with -1.</summary>
+public sealed class LogOrderCheckTests
+{
+    private const int Read = 0, Reset = -1;
+
+    private static readonly WorkloadDefinition<Sum, int, int> Workload = new(new ExpiringSum(), (random, _, _) => random.NextInt(3))
+    {
+        QueryFor = command => command == Read ? Some<Func<Sum, int>>(sum => sum.Value) : None,
+        FinalCommands = [Read],
+    };
+
+    [Fact]
+    public void Timer_between_two_commands_explains_their_results() =>
+        Assert.True(IsLinearizable([1, Reset, 1], (1, 1), (Read, 0), (1, 1)));
+
+    [Fact]
+    public void Wrong_result_is_found() => Assert.False(IsLinearizable([1, Reset, 1], (1, 1), (1, 2)));
+
+    [Fact]
+    public void Stale_read_is_found() => Assert.False(IsLinearizable([1, 2], (1, 1), (2, 3), (Read, 1)));
+
+    [Fact]
+    public void Read_of_a_later_command_is_found() => Assert.False(IsLinearizable([1], (Read, 1), (1, 1)));
+
+    [Fact]
+    public void Lost_command_is_found() => Assert.False(IsLinearizable([1], (1, 1), (1, 1)));
+
+    [Fact]
+    public void Command_that_was_applied_twice_is_found() => Assert.False(IsLinearizable([1, 1], (1, 2)));
+
+    [Fact]
+    public void Log_in_another_order_than_the_calls_is_found() => Assert.False(IsLinearizable([2, 1], (1, 3), (2, 2)));
+
+    [Fact]
+    public void Model_of_the_test_gets_the_commands_of_timers() =>
+        Assert.Empty(new WorkloadSwarm<Sum, int, int>(Workload with { Model = new ExpiringSum() }).Run(1).Failure);
+
+    [Fact]
+    public void Swarm_with_timers_finds_stale_reads_only_where_they_are_served()
+    {
+        var correct = new WorkloadSwarm<Sum, int, int>(Workload);
+        var defective = correct with { AlgorithmFactory = () => Defects.ServeStaleReads };
+
+        var seed = (ulong)Enumerable.Range(1, 20).First(number =>
+            defective.Run((ulong)number).Failure.Exists(failure => failure.Property == SimulationFailure.Linearizability));
+
+        Assert.Empty(correct.Run(seed).Failure);
+        Assert.Contains("The log gives no such result", defective.Shrink(seed).Single().Failure.Detail, StringComparison.Ordinal);
+    }
+
+    /// <param name="calls">Of one client, one after another.</param>
+    private static bool IsLinearizable(int[] log, params (int Command, int Result)[] calls)
+    {
+        var applied = new AppliedCommandCheck<Sum, int, int>(Workload.StateMachine);
+        applied.AddTimer(Reset);
+        var state = applied.InitialState;
+        foreach (var (index, command) in log.Index()) state = applied.Apply(state, command, new(1, default, new((ulong)index + 1))).State;
+
+        var history = calls.Aggregate(
+            History<int, int>.Empty, (earlier, call) => earlier.AddInvocation(1, call.Command, default).AddReturn(1, call.Result, default));
+        return applied.CheckLinearizability(history, Workload) is LinearizabilityResult<int, int>.Linearizable;
+    }
+
+    private sealed record Sum(int Value, TimeSpan? Until);
+
+    private sealed class ExpiringSum : JsonStateMachine<Sum, int, int>, ISequentialModel<Sum, int, int>
+    {
+        public override Sum InitialState => new(0, null);
+
+        public override Option<Timer<int>> GetNextTimer(Sum sum) => sum.Until is { } until ? At(until, Reset) : None;
+
+        public override (Sum State, int Result) Apply(Sum sum, int command, ApplyContext context) => command switch
+        {
+            Reset => (InitialState, 0),
+            Read => (sum, sum.Value),
+            _ => (new(sum.Value + command, sum.Until ?? context.ElapsedTime + TimeSpan.FromSeconds(0.2)), sum.Value + command),
+        };
+
+        public (Sum State, int Result) Apply(Sum state, int command) => Apply(state, command, default);
+    }
+}
