@@ -107,7 +107,7 @@ public sealed class SourceTests
     }
 
     private static bool IsCompletedByGenerator(SourceFile file) =>
-        Regex.IsMatch(file.Text, @"^\s*\[(LoggerMessage\(|JSImport\(|JSExport\]|JsonSerializable\()", RegexOptions.Multiline)
+        Regex.IsMatch(file.Text, @"^\s*\[(LoggerMessage\(|JSImport\(|JSExport\]|JsonSerializable\(|ValueObject<)", RegexOptions.Multiline)
         || file.Text.Contains("static partial void", StringComparison.Ordinal);
 
     private static IEnumerable<string> FindTooWide(SourceFile file) =>
