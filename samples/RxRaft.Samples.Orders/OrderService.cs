@@ -2,7 +2,6 @@ using System.Net;
 using OpenTelemetry.Metrics;
 using RxRaft;
 using RxRaft.Hosting;
-using ShopNode = RxRaft.RaftNode<Orders.Book, Orders.Command, Orders.Order?>;
 
 namespace Orders;
 
@@ -35,10 +34,10 @@ internal static class OrderService
         app.UseRaftProblems();
         app.MapPrometheusScrapingEndpoint();
         app.MapRaft(new() { OperatorPolicy = allowsOperators ? "local" : null });
-        app.MapRaftFeed<Book, Command, Order?>("/events", reset: (book, _) => book.Orders.Values, applied: (item, _) => item.Result);
+        app.MapRaftFeed<Book>("/events", reset: (book, _) => book.Orders.Values, applied: (item, _) => Shop.FindChanged(item.Result));
 
         app.MapGet("/", () => Results.Stream(typeof(Shop).Assembly.GetManifestResourceStream("Page.html")!, "text/html"));
-        app.MapGet("/orders", (ShopNode node) => node.ReadAsync(book => book.Orders.Values));
+        app.MapGet("/orders", async (IRaftClient<Book> shop) => (await shop.ReadStateAsync()).Orders.Values);
         app.MapPut("/orders/{id}", PlaceAsync);
         app.MapPost("/orders/{id}/payment", PayAsync);
         return app;
@@ -54,20 +53,21 @@ internal static class OrderService
         return isLocalHost && http.Connection.RemoteIpAddress is { } peer && IPAddress.IsLoopback(peer);
     }
 
-    private static async Task<IResult> PlaceAsync(ShopNode node, Guid id, string item, int seconds, string email = Place.DefaultEmail)
+    private static async Task<IResult> PlaceAsync(
+        IRaftClient<Book> shop, Guid id, string item, int seconds, string email = Place.DefaultEmail)
     {
         if (item.Length is 0 or > MaxItemLength || seconds is < 1 or > MaxSeconds)
             return Results.Problem($"Give an item of 1 to {MaxItemLength} characters, and 1 to {MaxSeconds} seconds", statusCode: 400);
         if (email.Split('@') is not [{ Length: > 0 and <= 64 }, var domain] || Uri.CheckHostName(domain) != UriHostNameType.Dns)
             return Results.Problem($"Give an email address such as {Place.DefaultEmail}", statusCode: 400);
 
-        await node.ProposeAsync(new Place(id, item, TimeSpan.FromSeconds(seconds), email));
+        await shop.ProposeAsync(new Place(id, item, TimeSpan.FromSeconds(seconds), email));
         return Results.NoContent();
     }
 
-    /// <summary>A repeated payment changes nothing, so the state says how the first one has ended.</summary>
-    private static async Task<IResult> PayAsync(ShopNode node, Guid id) =>
-        (await node.ProposeAsync(new Pay(id)) ?? await node.ReadAsync(book => book.Orders.GetValueOrDefault(id))) switch
+    /// <summary>A repeated payment changes nothing, and gets the answer of the first one.</summary>
+    private static async Task<IResult> PayAsync(IRaftClient<Book> shop, Guid id) =>
+        (await shop.ProposeAsync(new Pay(id))).Order switch
         {
             { Status: Status.Paid } => Results.NoContent(),
             { Status: Status.Expired } => Results.Problem("The order has expired: place a new one", statusCode: 409),

@@ -1,6 +1,6 @@
 using Microsoft.Data.Sqlite;
 using RxRaft;
-using ShopItem = RxRaft.FeedItem<Orders.Book, Orders.Command, Orders.Order?>;
+using ShopItem = RxRaft.FeedItem<Orders.Book, RxRaft.ICommand<Orders.Book>, RxRaft.RaftResult>;
 
 namespace Orders;
 
@@ -58,7 +58,7 @@ internal sealed class Projection : IDisposable
             Execute("DELETE FROM orders");
             foreach (var order in reset.State.Orders.Values) Store(order);
         }
-        else if (item is ShopItem.Applied { Result: { } order })
+        else if (item is ShopItem.Applied applied && Shop.FindChanged(applied.Result) is { } order)
         {
             Store(order);
         }

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Text.Json.Serialization;
 using LanguageExt;
 using RxRaft;
 
@@ -14,33 +13,32 @@ public sealed record Hold(TimeSpan Until, string Seat) : IComparable<Hold>
 
 public sealed record Holds(ImmutableDictionary<string, Hold> BySeat, ImmutableSortedSet<Hold> ByDeadline);
 
-[JsonDerivedType(typeof(HoldSeat), "hold")]
-[JsonDerivedType(typeof(ExpireHold), "expire")]
-public abstract record SeatCommand(string Seat);
+[RaftCommand("hold")]
+public sealed record HoldSeat(string Seat) : ICommand<Holds, bool>
+{
+    public (Holds, bool) Apply(Holds holds, ApplyContext context)
+    {
+        if (holds.BySeat.ContainsKey(Seat)) return (holds, false);
 
-public sealed record HoldSeat(string Seat) : SeatCommand(Seat);
+        var hold = new Hold(context.ElapsedTime + TimeSpan.FromSeconds(30), Seat);
+        return (new(holds.BySeat.Add(Seat, hold), holds.ByDeadline.Add(hold)), true);
+    }
+}
 
-public sealed record ExpireHold(string Seat) : SeatCommand(Seat);
+[RaftCommand("expire")]
+public sealed record ExpireHold(string Seat) : ICommand<Holds, bool>
+{
+    public (Holds, bool) Apply(Holds holds, ApplyContext context) =>
+        holds.BySeat.TryGetValue(Seat, out var hold) && hold.Until <= context.ElapsedTime
+            ? (new(holds.BySeat.Remove(Seat), holds.ByDeadline.Remove(hold)), true)
+            : (holds, false);
+}
 
-public sealed class BoxOffice : JsonStateMachine<Holds, SeatCommand, bool>
+public sealed class BoxOffice : JsonStateMachine<Holds>
 {
     public override Holds InitialState => new(ImmutableDictionary<string, Hold>.Empty, []);
 
-    public override Option<Timer<SeatCommand>> GetNextTimer(Holds holds) =>
+    public override Option<Timer<ICommand<Holds>>> GetNextTimer(Holds holds) =>
         holds.ByDeadline.Min is { } first ? At(first.Until, new ExpireHold(first.Seat)) : Prelude.None;
-
-    public override (Holds State, bool Result) Apply(Holds holds, SeatCommand command, ApplyContext context)
-    {
-        switch (command, holds.BySeat.GetValueOrDefault(command.Seat))
-        {
-            case (HoldSeat, null):
-                var added = new Hold(context.ElapsedTime + TimeSpan.FromSeconds(30), command.Seat);
-                return (new(holds.BySeat.Add(added.Seat, added), holds.ByDeadline.Add(added)), true);
-            case (ExpireHold, { } hold) when hold.Until <= context.ElapsedTime:
-                return (new(holds.BySeat.Remove(hold.Seat), holds.ByDeadline.Remove(hold)), true);
-            default:
-                return (holds, false);
-        }
-    }
 }
 // end

@@ -1,4 +1,3 @@
-using System.Text.Json.Serialization;
 using RxRaft;
 using RxRaft.Hosting;
 
@@ -9,30 +8,26 @@ public sealed record Mail(string To, string Text);
 
 public sealed record Members(int Count, Outbox<Mail> Unsent);
 
-[JsonDerivedType(typeof(SignUp), "sign-up")]
-[JsonDerivedType(typeof(MarkSent), "mark-sent")]
-public abstract record ClubCommand;
+[RaftCommand("sign-up")]
+public sealed record SignUp(string Address) : ICommand<Members, int>
+{
+    public (Members, int) Apply(Members club, ApplyContext context)
+    {
+        var number = club.Count + 1;
+        var unsent = club.Unsent.Add(new(Address, "Welcome"), context, group: Address, receiver: "mail-server");
+        return (new(number, unsent), number);
+    }
+}
 
-public sealed record SignUp(string Address) : ClubCommand;
+[RaftCommand("mark-sent")]
+public sealed record MarkSent(string Key) : ICommand<Members, bool>
+{
+    public (Members, bool) Apply(Members club, ApplyContext context) => (club with { Unsent = club.Unsent.Remove(Key) }, true);
+}
 
-public sealed record MarkSent(string Key) : ClubCommand;
-
-public sealed class Club : JsonStateMachine<Members, ClubCommand, int>
+public sealed class Club : JsonStateMachine<Members>
 {
     public override Members InitialState => new(0, new Outbox<Mail>("mail"));
-
-    public override (Members State, int Result) Apply(Members club, ClubCommand command, ApplyContext context)
-    {
-        var next = command switch
-        {
-            SignUp(var address) => new Members(
-                club.Count + 1,
-                club.Unsent.Add(new(address, "Welcome"), context, group: address, receiver: "mail-server")),
-            MarkSent(var key) => club with { Unsent = club.Unsent.Remove(key) },
-            _ => throw new ArgumentOutOfRangeException(nameof(command)),
-        };
-        return (next, next.Count);
-    }
 }
 
 public sealed class MailSender(MailServer server) : IOutboxHandler<Mail>

@@ -9,7 +9,7 @@ namespace Examples;
 
 // example
 public sealed class Importer(
-    RaftWorkers workers, IRaftClient<Stock, StockCommand, StockResult> warehouse, DeliveryFiles files) : BackgroundService
+    RaftWorkers workers, IRaftClient<Stock> warehouse, DeliveryFiles files) : BackgroundService
 {
     protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
         workers.Join("importers", partitions: 4).RunWhileOwnerAsync(ImportAsync, stoppingToken);
@@ -18,18 +18,18 @@ public sealed class Importer(
     {
         var name = $"deliveries-{partition.Number}.csv";
         var results = warehouse.ProposeResumable(name, applied => files.ReadAsync(name, skip: applied));
-        await foreach (var result in results.WithCancellation(stop))
-            if (!result.IsAccepted) Console.WriteLine($"{name} has an invalid line");
+        await foreach (var inStock in results.WithCancellation(stop))
+            Console.WriteLine($"{name}: {inStock} in stock");
     }
 }
 // end
 
 public sealed class DeliveryFiles(TimeProvider time)
 {
-    public async IAsyncEnumerable<StockCommand> ReadAsync(string name, long skip)
+    public async IAsyncEnumerable<Receive> ReadAsync(string name, long skip)
     {
         using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1), time);
-        for (var line = (int)skip + 1; line <= 10 && await timer.WaitForNextTickAsync(); line++) yield return new Receive(name, line);
+        for (var line = (uint)skip + 1; line <= 10 && await timer.WaitForNextTickAsync(); line++) yield return new Receive(name, line);
     }
 }
 
@@ -46,7 +46,7 @@ public sealed class ImportExample
         cluster.Crash(cluster.Leaders[0]);
         cluster.RunFor(TimeSpan.FromSeconds(40));
 
-        var stock = cluster.GetNode<Stock, StockCommand, StockResult>(cluster.Leaders[0]).ReadStale().State;
+        var stock = cluster.GetNode<Stock>(cluster.Leaders[0]).ReadStale().State;
         Assert.Equal([55, 55, 55, 55], stock.Quantities.Values);
     }
 }

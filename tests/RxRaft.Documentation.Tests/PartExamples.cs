@@ -96,13 +96,13 @@ public sealed class PartExamples
 
             // example
             services.AddRaft(section).AddPart(
-                new RaftPart<Members, ClubCommand, int>("club", new Club()),
+                new RaftPart<Members, ICommand<Members>, RaftResult>("club", new Club()),
                 part => part.AddOutbox<Mail, MailSender>(pending: club => club.Unsent, done: key => new MarkSent(key)));
             // end
         });
         using var cluster = new SimulatedCluster(options, new TestScheduler()).Start();
         cluster.RunFor(TimeSpan.FromSeconds(5));
-        var client = cluster.Invoke(cluster.Nodes[0], services => services.GetRequiredService<IRaftClient<Members, ClubCommand, int>>());
+        var client = cluster.Invoke(cluster.Nodes[0], services => services.GetRequiredService<IRaftClient<Members>>());
 
         cluster.Await(client.ProposeAsync(new SignUp("ada@example.org")));
         cluster.RunFor(TimeSpan.FromSeconds(1));

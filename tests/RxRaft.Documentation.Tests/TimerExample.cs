@@ -21,7 +21,7 @@ public sealed class TimerExample
         cluster.RunFor(TimeSpan.FromSeconds(2));
         Assert.Empty(GetLeader().ReadStale().State.BySeat);
 
-        RaftNode<Holds, SeatCommand, bool> GetLeader() =>
-            cluster.GetNode<Holds, SeatCommand, bool>(cluster.Leaders[0]);
+        RaftNode<Holds> GetLeader() =>
+            cluster.GetNode<Holds>(cluster.Leaders[0]);
     }
 }

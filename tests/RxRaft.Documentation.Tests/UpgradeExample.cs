@@ -64,11 +64,12 @@ public sealed class UpgradeExample
     {
         // example
         var second = TimeSpan.FromSeconds(1);
-        RollingUpgradeTest.Run(
+        var result = RollingUpgradeTest.Run(
             new WorkloadDefinition<Holder, Acquire, bool>(
                 new LockService(), (random, _, _) => new($"client {random.NextInt(3)}", second)),
             new WorkloadDefinition<Holder, AcquireV2, bool>(
                 new LockServiceV2(), (random, _, _) => new($"client {random.NextInt(3)}", second, random.NextBool(0.2) ? true : null)));
+        Assert.Empty(result.UntestedCommands);
         // end
     }
 

@@ -1,41 +1,41 @@
 using System.Collections.Immutable;
-using System.Text.Json.Serialization;
 using RxRaft;
 
 namespace Examples;
 
 // example
-public sealed record Stock(ImmutableDictionary<string, int> Quantities);
+public sealed record Stock(ImmutableDictionary<string, long> Quantities);
 
-[JsonDerivedType(typeof(Receive), "receive")]
-[JsonDerivedType(typeof(Ship), "ship")]
-public abstract record StockCommand(string Product);
+public sealed record Shipment(bool IsAccepted, long InStock);
 
-public sealed record Receive(string Product, int Quantity) : StockCommand(Product);
-
-public sealed record Ship(string Product, int Quantity) : StockCommand(Product);
-
-public sealed record StockResult(bool IsAccepted, int InStock);
-
-public sealed class Warehouse : JsonStateMachine<Stock, StockCommand, StockResult>
+[RaftCommand("receive")]
+public sealed record Receive(string Product, uint Quantity) : ICommand<Stock, long>
 {
-    public static readonly RaftQuery<Stock, string, int> InStock =
+    public (Stock, long) Apply(Stock stock, ApplyContext context)
+    {
+        var inStock = stock.Quantities.GetValueOrDefault(Product) + Quantity;
+        return (new(stock.Quantities.SetItem(Product, inStock)), inStock);
+    }
+}
+
+[RaftCommand("ship")]
+public sealed record Ship(string Product, uint Quantity) : ICommand<Stock, Shipment>
+{
+    public (Stock, Shipment) Apply(Stock stock, ApplyContext context)
+    {
+        var inStock = stock.Quantities.GetValueOrDefault(Product);
+        if (inStock < Quantity) return (stock, new(IsAccepted: false, inStock));
+
+        var rest = inStock - Quantity;
+        return (new(stock.Quantities.SetItem(Product, rest)), new(IsAccepted: true, rest));
+    }
+}
+
+public sealed class Warehouse : JsonStateMachine<Stock>
+{
+    public static readonly RaftQuery<Stock, string, long> InStock =
         new("in-stock", (stock, product) => stock.Quantities.GetValueOrDefault(product));
 
-    public override Stock InitialState => new(ImmutableDictionary<string, int>.Empty);
-
-    public override (Stock State, StockResult Result) Apply(Stock stock, StockCommand command, ApplyContext context)
-    {
-        var inStock = stock.Quantities.GetValueOrDefault(command.Product);
-        return command switch
-        {
-            Receive { Quantity: > 0 } receive => Accept(checked(inStock + receive.Quantity)),
-            Ship { Quantity: > 0 } ship when ship.Quantity <= inStock => Accept(inStock - ship.Quantity),
-            _ => (stock, new(IsAccepted: false, inStock)),
-        };
-
-        (Stock, StockResult) Accept(int quantity) =>
-            (new(stock.Quantities.SetItem(command.Product, quantity)), new(IsAccepted: true, quantity));
-    }
+    public override Stock InitialState => new(ImmutableDictionary<string, long>.Empty);
 }
 // end

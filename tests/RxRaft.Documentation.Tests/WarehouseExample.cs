@@ -1,9 +1,14 @@
 using System.Net.Http.Json;
+using System.Reactive.Linq;
+using LanguageExt;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.TestHost;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+using Microsoft.Reactive.Testing;
 using RxRaft;
+using RxRaft.Testing;
 
 namespace Examples;
 
@@ -19,9 +24,9 @@ public sealed class WarehouseExample
         var app = builder.Build();
         app.UseRaftProblems();
 
-        app.MapPost("/deliveries", (Receive delivery, IRaftClient<Stock, StockCommand, StockResult> warehouse) =>
+        app.MapPost("/deliveries", (Receive delivery, IRaftClient<Stock> warehouse) =>
             warehouse.ProposeAsync(delivery));
-        app.MapGet("/stock/{product}", (string product, IRaftClient<Stock, StockCommand, StockResult> warehouse) =>
+        app.MapGet("/stock/{product}", (string product, IRaftClient<Stock> warehouse) =>
             warehouse.ReadAsync(Warehouse.InStock, product));
         // end
         // example
@@ -29,7 +34,7 @@ public sealed class WarehouseExample
             int customer,
             Ship shipment,
             [FromHeader(Name = "Idempotency-Key")] Guid requestId,
-            IRaftClient<Stock, StockCommand, StockResult> warehouse) =>
+            IRaftClient<Stock> warehouse) =>
             warehouse.ProposeAsync(shipment, idempotencyKey: $"{customer}/{requestId}"));
         // end
         await using var running = app;
@@ -41,10 +46,42 @@ public sealed class WarehouseExample
         Assert.Equal([new(true, 2), new(true, 2), new(false, 2)], new[] { await ShipTo(1), await ShipTo(1), await ShipTo(2) });
         Assert.Equal("2", await client.GetStringAsync("/stock/tea"));
 
-        async Task<StockResult> ShipTo(int customer)
+        async Task<Shipment> ShipTo(int customer)
         {
             using var response = await client.PostAsJsonAsync($"/customers/{customer}/shipments", new Ship("tea", 3));
-            return (await response.Content.ReadFromJsonAsync<StockResult>())!;
+            return (await response.Content.ReadFromJsonAsync<Shipment>())!;
         }
+    }
+
+    [Fact]
+    public void Feed_has_the_results_of_one_type_of_command()
+    {
+        var options = SimulatedClusterOptions.Create(nodes: 1, seed: 1).WithStateMachine(new Warehouse());
+        using var cluster = new SimulatedCluster(options, new TestScheduler()).Start();
+        var (warehouse, seen) = (cluster.GetNode<Stock>(cluster.Nodes[0]), new List<Shipment>());
+        // example
+        IObservable<Shipment> shipments = warehouse.ObserveChanges()
+            .OfType<FeedItem<Stock, ICommand<Stock>, RaftResult>.Applied>()
+            .SelectMany(item => item.Command is Ship ship ? new[] { item.Result.For(ship) } : []);
+        // end
+        using var subscription = shipments.Subscribe(seen.Add);
+
+        cluster.Await(warehouse.ProposeAsync(new Receive("tea", 5)));
+        cluster.Await(warehouse.ProposeAsync(new Ship("tea", 3)));
+
+        Assert.Equal([new(true, 2)], seen);
+    }
+
+    [Fact]
+    public void Endpoints_can_write_the_results_of_LanguageExt()
+    {
+        var services = new ServiceCollection();
+        // example
+        services.ConfigureHttpJsonOptions(json => json.SerializerOptions.AddConvertersOf(new Warehouse()));
+        // end
+        using var provider = services.BuildServiceProvider();
+        var options = provider.GetRequiredService<IOptions<Microsoft.AspNetCore.Http.Json.JsonOptions>>().Value.SerializerOptions;
+
+        Assert.Equal("""{"left":"no"}""", System.Text.Json.JsonSerializer.Serialize(Either<string, int>.Left("no"), options));
     }
 }

@@ -35,7 +35,7 @@ public sealed class WebhookExample
         using var cluster = new SimulatedCluster(options, new TestScheduler()).Start();
         cluster.RunFor(TimeSpan.FromSeconds(3));
 
-        _ = cluster.GetNode<Members, ClubCommand, int>(cluster.Nodes[0]).ProposeAsync(new SignUp("ada@example.org"));
+        _ = cluster.GetNode<Members>(cluster.Nodes[0]).ProposeAsync(new SignUp("ada@example.org"));
         cluster.RunFor(TimeSpan.FromSeconds(10));
 
         Assert.Equal([keys[0], keys[0]], keys);

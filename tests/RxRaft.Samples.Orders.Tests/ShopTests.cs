@@ -6,7 +6,7 @@ using Microsoft.Reactive.Testing;
 using RxRaft;
 using RxRaft.Hosting;
 using RxRaft.Testing;
-using ShopItem = RxRaft.FeedItem<Orders.Book, Orders.Command, Orders.Order?>;
+using ShopItem = RxRaft.FeedItem<Orders.Book, RxRaft.ICommand<Orders.Book>, RxRaft.RaftResult>;
 
 namespace Orders;
 
@@ -124,12 +124,13 @@ public sealed class ShopTests : IDisposable
         File.Delete(file);
 
         Assert.DoesNotContain(items, item => item is ShopItem.Reset);
-        Assert.Equal([Status.Expired], items.OfType<ShopItem.Applied>().Select(item => item.Result?.Status).OfType<Status>());
+        var changed = items.OfType<ShopItem.Applied>().Select(item => Shop.FindChanged(item.Result)).OfType<Order>();
+        Assert.Equal([Status.Expired], changed.Select(order => order.Status));
     }
 
-    private RaftNode<Book, Command, Order?> GetNode(NodeId node) => cluster.GetNode<Book, Command, Order?>(node);
+    private RaftNode<Book> GetNode(NodeId node) => cluster.GetNode<Book>(node);
 
-    private void Propose(Command command) => cluster.Await(GetNode(Leader).ProposeAsync(command), 5 * Second);
+    private void Propose(ICommand<Book> command) => cluster.Await(GetNode(Leader).ProposeAsync(command), 5 * Second);
 
     private sealed class MailServer : IOutboxHandler<Mail>
     {

@@ -7,8 +7,17 @@ namespace Service._1;
 /// <summary>Every node has a copy of the state. It must be immutable.</summary>
 public sealed record CounterState(ImmutableDictionary<string, long> Counts);
 
-/// <summary>A command. Its result is the new count.</summary>
-public sealed record Increment(string Name);
+/// <summary>A command, with the name under which it is stored. Its result is the new count.</summary>
+[RaftCommand("increment")]
+public sealed record Increment(string Name) : ICommand<CounterState, long>
+{
+    // Every node runs this and must get the same result: use no I/O, no random numbers, and only the clocks of the context.
+    public (CounterState, long) Apply(CounterState state, ApplyContext context)
+    {
+        var count = state.Counts.GetValueOrDefault(Name) + 1;
+        return (new(state.Counts.SetItem(Name, count)), count);
+    }
+}
 
 /// <summary>A native program needs all types here that become JSON: in the state machine, in queries and in endpoints.</summary>
 [JsonSerializable(typeof(CounterState))]
@@ -16,17 +25,10 @@ public sealed record Increment(string Name);
 [JsonSerializable(typeof(long))]
 public sealed partial class CounterJson : JsonSerializerContext;
 
-public sealed class CounterStateMachine() : JsonStateMachine<CounterState, Increment, long>(CounterJson.Default.Options)
+public sealed class CounterStateMachine() : JsonStateMachine<CounterState>(CounterJson.Default.Options)
 {
     public static readonly RaftQuery<CounterState, string, long> Count =
         new("count", (state, name) => state.Counts.GetValueOrDefault(name));
 
     public override CounterState InitialState => new(ImmutableDictionary<string, long>.Empty);
-
-    // Every node runs this and must get the same result: use no I/O, no random numbers, and only the clocks of the context.
-    public override (CounterState State, long Result) Apply(CounterState state, Increment command, ApplyContext context)
-    {
-        var count = state.Counts.GetValueOrDefault(command.Name) + 1;
-        return (new(state.Counts.SetItem(command.Name, count)), count);
-    }
 }

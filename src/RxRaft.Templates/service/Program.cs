@@ -13,10 +13,10 @@ var app = builder.Build();
 app.UseRaftProblems();                              // answers 503 while the cluster has no quorum
 app.MapHealthChecks("/ready");
 
-app.MapPost("/counters/{name}", (string name, IRaftClient<CounterState, Increment, long> counters, CancellationToken aborted) =>
+app.MapPost("/counters/{name}", (string name, IRaftClient<CounterState> counters, CancellationToken aborted) =>
     counters.ProposeAsync(new Increment(name), aborted));
 
-app.MapGet("/counters/{name}", (string name, IRaftClient<CounterState, Increment, long> counters, CancellationToken aborted) =>
+app.MapGet("/counters/{name}", (string name, IRaftClient<CounterState> counters, CancellationToken aborted) =>
     counters.ReadAsync(CounterStateMachine.Count, name, aborted));
 
 if (app.Environment.IsDevelopment())                // in production, give these an authorization policy

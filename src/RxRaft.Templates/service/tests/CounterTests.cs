@@ -40,7 +40,7 @@ public sealed class CounterTests(ITestOutputHelper output)
     }
 
     private static Task<long> IncrementAsync(IServiceProvider services) =>
-        services.GetRequiredService<IRaftClient<CounterState, Increment, long>>().ProposeAsync(new Increment("visits"));
+        services.GetRequiredService<IRaftClient<CounterState>>().ProposeAsync(new Increment("visits"));
 
     private static long IncrementAt(SimulatedCluster cluster, NodeId node)
     {
