@@ -53,15 +53,9 @@ internal sealed class KeptTypesGenerator : IIncrementalGenerator
             : [$"AddFields(\"{TypeNames.Qualify(type)}\")"];
     }
 
-    private static IEnumerable<string> ListCallsForCommand(INamedTypeSymbol type)
-    {
-        foreach (var contract in ValueParts.GetCommandContracts(type))
-        {
-            var (state, result) = (contract.TypeArguments[0], contract.TypeArguments[1]);
-            yield return $"AddHelper(\"{TypeNames.QualifyHelper("CommandKind", state, type, result)}\")";
-            yield return $"AddMembers(\"{TypeNames.QualifyHelper("RaftResult", type, result)}\")";
-        }
-    }
+    private static IEnumerable<string> ListCallsForCommand(INamedTypeSymbol type) => ValueParts.GetCommandContracts(type)
+        .Select(contract => TypeNames.QualifyHelper("CommandKind", contract.TypeArguments[0], type, contract.TypeArguments[1]))
+        .Select(helper => $"AddHelper(\"{helper}\")");
 
     /// <summary>Returns the classes that <c>KeptTypes.CreateHelper</c> may be asked to create for a collection.</summary>
     private static IEnumerable<string> FindHelpers(INamedTypeSymbol collection)

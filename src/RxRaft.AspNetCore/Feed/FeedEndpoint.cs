@@ -60,13 +60,8 @@ internal sealed class FeedEndpoint<TState, TCommand, TResult>(
         return options;
     }
 
-    /// <summary>Typed commands and their results are written with their stored names, so that a browser can tell them apart.</summary>
-    private static Type GetWrittenType(object data) => data switch
-    {
-        ICommand<TState> => typeof(ICommand<TState>),
-        RaftResult => typeof(RaftResult),
-        _ => typeof(object),
-    };
+    /// <summary>A typed command is written with its stored name, so that a browser can tell it from others.</summary>
+    private static Type GetWrittenType(object data) => data is ICommand<TState> ? typeof(ICommand<TState>) : typeof(object);
 
     private static TimeSpan GetLifetime(HttpContext http, TimeProvider time) =>
         http.Features.Get<IAuthenticateResultFeature>()?.AuthenticateResult?.Properties?.ExpiresUtc - time.GetUtcNow() is { } left

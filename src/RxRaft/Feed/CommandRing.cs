@@ -37,7 +37,7 @@ internal sealed class CommandRing<TResult>(int maxCommands, int maxBytes)
             return;
         }
 
-        slots.Add([new Slot(command.Index, bytes.End, length, (int)commandSize, command.Result)]);
+        slots.Add(new Slot(command.Index, bytes.End, length, (int)commandSize, command.Result));
         bytes.Add(command.Bytes.Span);
         size += commandSize;
     }

@@ -19,12 +19,19 @@ internal sealed class PagedQueue<T>(int pageBits)
 
     public T this[long position] => GetPage(position)[GetOffsetInPage(position)];
 
+    /// <remarks>A copy of a span with references would make the next garbage collection search it, even if they are all old.</remarks>
+    public void Add(T item)
+    {
+        AddPageIfFull();
+        pages[^1][GetOffsetInPage(End)] = item;
+        End++;
+    }
+
     public void Add(ReadOnlySpan<T> items)
     {
         while (!items.IsEmpty)
         {
-            if (GetOffsetInPage(End) == 0) pages.Add(freePages.TryPop(out var free) ? free : new T[1 << pageBits]);
-
+            AddPageIfFull();
             var room = GetPiece(End, items.Length);
             items[..room.Count].CopyTo(room);
             items = items[room.Count..];
@@ -52,6 +59,11 @@ internal sealed class PagedQueue<T>(int pageBits)
         var pieces = new List<ArraySegment<T>>(capacity: 1);
         for (var position = start; position < end; position += pieces[^1].Count) pieces.Add(GetPiece(position, end - position));
         return pieces;
+    }
+
+    private void AddPageIfFull()
+    {
+        if (GetOffsetInPage(End) == 0) pages.Add(freePages.TryPop(out var free) ? free : new T[1 << pageBits]);
     }
 
     private ArraySegment<T> GetPiece(long position, long maxCount)

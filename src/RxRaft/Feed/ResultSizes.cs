@@ -41,7 +41,9 @@ internal sealed class ResultSizes<TResult>(int maxBytes, bool usesAllocations)
     {
         var allocated = usesAllocations ? GC.GetAllocatedBytesForCurrentThread() - allocatedAtStart + commandBytes : maxBytes;
         uncounted = Math.Clamp(uncounted + allocated, 0, maxBytes);
-        var size = untilSharedLeaves > 0 ? MeasureWithAllocations(result) : MeasureOutside(state, result, allocated);
+        var size = untilSharedLeaves > 0 ? MeasureWithAllocations(result)
+            : RaftResult.MayHoldObjects(result) ? MeasureOutside(state, result, allocated)
+            : 0;
         uncounted -= size;
         return (int)size;
     }

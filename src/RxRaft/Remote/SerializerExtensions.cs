@@ -32,7 +32,7 @@ internal static class SerializerExtensions
     /// <remarks>A node must refuse them, because its state would differ from that of its peers. A client replicates nothing.</remarks>
     public static T ReadAnswer<T>(this ISerializer<T> serializer, ReadOnlyMemory<byte> bytes) =>
         serializer is SystemTextJsonSerializer<T> json
-            ? JsonSerializer.Deserialize(bytes.Span, TolerantOptions.GetValue(json.Options, CreateTolerantCopy).GetContract<T>())!
+            ? StateJson.Read(bytes.Span, TolerantOptions.GetValue(json.Options, CreateTolerantCopy).GetContract<T>())
             : serializer.Deserialize(bytes);
 
     private static JsonSerializerOptions CreateTolerantCopy(JsonSerializerOptions options) => new(options)

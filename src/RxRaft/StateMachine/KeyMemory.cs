@@ -14,8 +14,8 @@ namespace RxRaft;
 /// <param name="limit">Gets the number of keys that fit.</param>
 internal sealed class KeyMemory<TResult>(long maxBytes, KeyLimit limit)
 {
-    /// <summary>A key in its queue and its index, with a result of up to 8 bytes.</summary>
-    private const int KeyBytes = 60;
+    /// <summary>A key in its queue and its index, with the slot for its result.</summary>
+    private static readonly int KeyBytes = 52 + Math.Max(sizeof(long), Unsafe.SizeOf<TResult>());
 
     private readonly ObjectSizes objects = new();
     private readonly Queue<int> sizes = [];     // of the latest keys, from the first one whose outcome has memory of its own
@@ -69,9 +69,7 @@ internal sealed class KeyMemory<TResult>(long maxBytes, KeyLimit limit)
         if (outcome is not RequestOutcome<TResult>.Applied(var result))
             return (int)objects.Measure(outcome.WithoutException(), isInline: false, int.MaxValue);
 
-        return RuntimeHelpers.IsReferenceOrContainsReferences<TResult>()
-            ? (int)objects.Measure(result, typeof(TResult).IsValueType, int.MaxValue)
-            : 0;
+        return RaftResult.MayHoldObjects(result) ? (int)objects.Measure(result, typeof(TResult).IsValueType, int.MaxValue) : 0;
     }
 
     private void Add(int size)

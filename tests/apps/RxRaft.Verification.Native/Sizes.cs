@@ -24,6 +24,7 @@ internal static class Sizes
             empty with { Memory = new int[TextBytes / sizeof(int)] },
             new FeedItem<LedgerState, Deposit, int>.Applied(default, new Deposit(text, 1), 0),
             empty.Outcomes with { Fin = LanguageExt.Common.Error.New(text) },
+            RaftResult.Create<Deposit, string>(text),
             new RequestOutcome<int>.Failed("", text),
         ];
         var sizes = Array.ConvertAll(values, value => new ObjectSizes().Measure(value, isInline: false, limit: long.MaxValue));

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 
 namespace RxRaft;
 
@@ -18,9 +18,9 @@ internal abstract class CommandKind<TState>(RaftCommandAttribute declaration, Ty
 
     public abstract (TState State, RaftResult Result) Apply(TState state, ICommand<TState> command, ApplyContext context);
 
-    public abstract ICommand<TState> ReadCommand(ref Utf8JsonReader reader, JsonSerializerOptions options);
+    public abstract ICommand<TState> ReadCommand(ReadOnlySpan<byte> json, JsonSerializerOptions options);
 
-    public abstract RaftResult ReadResult(ref Utf8JsonReader reader, JsonSerializerOptions options);
+    public abstract RaftResult ReadResult(ReadOnlySpan<byte> json, JsonSerializerOptions options);
 
     public abstract void Write(Utf8JsonWriter writer, ICommand<TState> command, JsonSerializerOptions options);
 
@@ -32,28 +32,28 @@ internal sealed class CommandKind<TState, TCommand, TResult>(RaftCommandAttribut
     : CommandKind<TState>(declaration, typeof(TCommand), typeof(TResult))
     where TCommand : ICommand<TState, TResult>
 {
+    // Nearly all calls of one method have the same options.
+    private JsonTypeInfo<TCommand>? readCommand, writtenCommand;
+    private JsonTypeInfo<TResult>? readResult, writtenResult;
+
     public override (TState State, RaftResult Result) Apply(TState state, ICommand<TState> command, ApplyContext context)
     {
         var (next, result) = ((TCommand)command).Apply(state, context);
-        return (next, new RaftResult<TCommand, TResult>(result));
+        return (next, RaftResult.Create<TCommand, TResult>(result));
     }
 
-    /// <remarks>Every node reads every command, and <c>JsonSerializer.Deserialize</c> would scan its bytes twice.</remarks>
-    public override ICommand<TState> ReadCommand(ref Utf8JsonReader reader, JsonSerializerOptions options)
-    {
-        var contract = options.GetContract<TCommand>();
-        var command = reader.TokenType == JsonTokenType.StartObject && contract.Converter is JsonConverter<TCommand> converter
-            ? converter.Read(ref reader, typeof(TCommand), options)
-            : JsonSerializer.Deserialize(ref reader, contract);
-        return command ?? throw new JsonException($"The command '{Name}' is null");
-    }
+    public override ICommand<TState> ReadCommand(ReadOnlySpan<byte> json, JsonSerializerOptions options) =>
+        JsonSerializer.Deserialize(json, GetContract(ref readCommand, options)) ?? throw new JsonException($"The command '{Name}' is null");
 
-    public override RaftResult ReadResult(ref Utf8JsonReader reader, JsonSerializerOptions options) =>
-        new RaftResult<TCommand, TResult>(JsonSerializer.Deserialize(ref reader, options.GetContract<TResult>())!);
+    public override RaftResult ReadResult(ReadOnlySpan<byte> json, JsonSerializerOptions options) =>
+        RaftResult.Create<TCommand, TResult>(JsonSerializer.Deserialize(json, GetContract(ref readResult, options))!);
 
     public override void Write(Utf8JsonWriter writer, ICommand<TState> command, JsonSerializerOptions options) =>
-        JsonSerializer.Serialize(writer, (TCommand)command, options.GetContract<TCommand>());
+        JsonSerializer.Serialize(writer, (TCommand)command, GetContract(ref writtenCommand, options));
 
     public override void Write(Utf8JsonWriter writer, RaftResult result, JsonSerializerOptions options) =>
-        JsonSerializer.Serialize(writer, result.Unwrap<TResult>(), options.GetContract<TResult>());
+        JsonSerializer.Serialize(writer, result.Unwrap<TResult>(), GetContract(ref writtenResult, options));
+
+    private static JsonTypeInfo<T> GetContract<T>(ref JsonTypeInfo<T>? latest, JsonSerializerOptions options) =>
+        latest is { } known && known.Options == options ? known : latest = options.GetContract<T>();
 }

@@ -8,7 +8,6 @@ using System.Text.Json.Serialization;
 namespace RxRaft;
 
 /// <summary>The typed commands of one state machine, by their classes and by their stored names. Thread-safe.</summary>
-/// <remarks>A command is written as <c>{"deposit":{"Amount":5}}</c>, and its result as <c>{"deposit":105}</c>.</remarks>
 [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Trimming.GeneratedList)]
 internal sealed class CommandTable<TState>
 {
@@ -33,7 +32,7 @@ internal sealed class CommandTable<TState>
 
     public IEnumerable<CommandKind<TState>> Kinds => byType.Values;
 
-    public JsonConverter[] Converters => [new CommandConverter(this), new ResultConverter(this)];
+    public JsonConverter[] Converters => [new CommandConverter<TState>(this), new RaftResultConverter<TState>(this)];
 
     private static string Contract => $"ICommand<{TypeNotKeptException.FormatName(typeof(TState))}, TResult>";
 
@@ -45,9 +44,13 @@ internal sealed class CommandTable<TState>
         ? kind
         : throw new ArgumentException($"{machine.Name} does not know the command {command.Name}: {Remedy}");
 
+    /// <exception cref="JsonException">The state machine has no command with this stored name.</exception>
+    public CommandKind<TState> this[string name] => byName.TryGetValue(name, out var kind) ? kind : throw new JsonException(
+        $"{machine.Name} has no command '{name}'. A new command needs a FeatureLevel, and a stored name must never change");
+
     /// <summary>Returns the table of a state machine, also through a wrapper; null if it has no typed commands.</summary>
     public static CommandTable<TState>? Find<TCommand, TResult>(IStateMachine<TState, TCommand, TResult> stateMachine) =>
-        stateMachine.GetJsonOptions().Converters.OfType<CommandConverter>().FirstOrDefault()?.Table;
+        stateMachine.GetJsonOptions().Converters.OfType<CommandConverter<TState>>().FirstOrDefault()?.Table;
 
     /// <returns>Why the type cannot be a command, with the remedy; null if it was added.</returns>
     private string? TryAdd(Type type)
@@ -66,50 +69,5 @@ internal sealed class CommandTable<TState>
         byType.Add(type, kind);
         byName.Add(kind.Name, kind);
         return null;
-    }
-
-    /// <summary>Reads the name of a command, and moves to the value after it.</summary>
-    private CommandKind<TState> ReadKind(ref Utf8JsonReader reader)
-    {
-        var name = reader.GetString()!;
-        reader.Read();
-        return byName.TryGetValue(name, out var kind) ? kind : throw new JsonException(
-            $"{machine.Name} has no command '{name}'. A new command needs a FeatureLevel, and a stored name must never change");
-    }
-
-    private sealed class CommandConverter(CommandTable<TState> table) : CaseConverter<ICommand<TState>>
-    {
-        public CommandTable<TState> Table => table;
-
-        public override UnionCase[] Cases => [.. table.Kinds.Select(kind => new UnionCase(kind.Name, kind.Type))];
-
-        public override void Write(Utf8JsonWriter writer, ICommand<TState> value, JsonSerializerOptions options)
-        {
-            var kind = table[value.GetType()];
-            writer.WriteStartObject();
-            writer.WritePropertyName(kind.EncodedName);
-            kind.Write(writer, value, options);
-            writer.WriteEndObject();
-        }
-
-        protected override ICommand<TState> ReadCase(ref Utf8JsonReader reader, JsonSerializerOptions options) =>
-            table.ReadKind(ref reader).ReadCommand(ref reader, options);
-    }
-
-    private sealed class ResultConverter(CommandTable<TState> table) : CaseConverter<RaftResult>
-    {
-        public override UnionCase[] Cases => [.. table.Kinds.Select(kind => new UnionCase(kind.Name, kind.ResultType))];
-
-        public override void Write(Utf8JsonWriter writer, RaftResult value, JsonSerializerOptions options)
-        {
-            var kind = table[value.CommandType];
-            writer.WriteStartObject();
-            writer.WritePropertyName(kind.EncodedName);
-            kind.Write(writer, value, options);
-            writer.WriteEndObject();
-        }
-
-        protected override RaftResult ReadCase(ref Utf8JsonReader reader, JsonSerializerOptions options) =>
-            table.ReadKind(ref reader).ReadResult(ref reader, options);
     }
 }

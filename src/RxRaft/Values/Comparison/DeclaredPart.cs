@@ -37,13 +37,15 @@ internal sealed record DeclaredPart(string Path, Type Type, DataMember? Member, 
 
     /// <summary>Returns the derived types that are declared beside a type. For typed commands, that is beside their state.</summary>
     public static Type[] FindDerivedTypes(Type type) =>
-        type == typeof(RaftResult) ? []
-        : ValueShape.IsOneOf(type, typeof(ICommand<>)) ? FindDerivedTypes(type, type.GenericTypeArguments[0].Assembly)
-        : FindDerivedTypes(type, type.Assembly);
+        FindDerivedTypes(type, (ValueShape.IsOneOf(type, typeof(ICommand<>)) ? type.GenericTypeArguments[0] : type).Assembly);
+
+    /// <summary>Returns whether the fields of a type say nothing about its data, so that only its type arguments count.</summary>
+    public static bool IsOpaque(Type type) =>
+        ValueShape.IsLibraryType(type) || ScalarDigests.IsKnownById(type) || type == typeof(RaftResult);
 
     private IEnumerable<DeclaredPart> GetParts()
     {
-        if (ValueShape.IsLibraryType(Type) || ScalarDigests.IsKnownById(Type))
+        if (IsOpaque(Type))
         {
             var items = Type.IsArray ? [Type.GetElementType()!] : Type.GenericTypeArguments;
             return items.Select(item => new DeclaredPart($"{Path}[]", item, Member: null, IsFixed: false));

@@ -40,7 +40,7 @@ internal static class SchemaDigest
 
     private static IEnumerable<Type> GetContainedTypes(Type type) =>
         type.IsArray ? [type.GetElementType()!]
-        : ValueShape.IsLibraryType(type) || ScalarDigests.IsKnownById(type) ? type.GenericTypeArguments
+        : DeclaredPart.IsOpaque(type) ? type.GenericTypeArguments
         : DataMember.FindAll(type).Select(member => member.Field.FieldType).Concat(GetTypeArguments(type))
             .Concat(DeclaredPart.FindDerivedTypes(type))
             .Concat(type.GetCustomAttributes<JsonDerivedTypeAttribute>().Select(listed => listed.DerivedType));     // also generic ones

@@ -23,10 +23,8 @@ internal static class ValueDifference
 
     /// <summary>Returns whether the values' own <c>Equals</c>, which may leave out a cache, calls them equal and can be believed.</summary>
     /// <remarks>In LanguageExt.Core 4.4.9 all failed <c>Fin</c> are equal (findings/languageext-failed-fins-are-all-equal.sh).</remarks>
-    public static bool AreDeclaredEqual<T>(T first, T second) => first is null
-        ? second is null
-        : EqualityComparer<T>.Default.Equals(first, second) && !ContainsFin.GetOrAdd(
-            first.GetType(), static type => SchemaDigest.FindTypes(type).Any(part => ValueShape.IsOneOf(part, typeof(Fin<>))));
+    public static bool AreDeclaredEqual<T>(T first, T second) =>
+        EqualityComparer<T>.Default.Equals(first, second) && !MayContainFin(first is RaftResult typed ? typed.Value : first);
 
     /// <summary>Says where and how a copy differs from its original, and what to write instead. They must differ.</summary>
     /// <param name="remedy">The advice for a difference that is not caused by the kind of a collection.</param>
@@ -79,6 +77,9 @@ internal static class ValueDifference
 
     private static IEnumerable<object?> Subtract(IEnumerable<object?> items, IEnumerable<object?> others) =>
         items.ExceptBy(others.Select(ValueDigest.Compute), ValueDigest.Compute);
+
+    private static bool MayContainFin(object? value) => value is not null && ContainsFin.GetOrAdd(
+        value.GetType(), static type => SchemaDigest.FindTypes(type).Any(part => ValueShape.IsOneOf(part, typeof(Fin<>))));
 
     private static bool AreEqual(object? first, object? second) => ValueDigest.Compute(first) == ValueDigest.Compute(second);
 

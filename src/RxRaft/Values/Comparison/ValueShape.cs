@@ -73,6 +73,8 @@ internal sealed class ValueShape
             return new() { GetScalarDigest = digest, IsImmutable = IsImmutableScalar(type) };
         if (type == typeof(JsonElement) || type.IsAssignableTo(typeof(JsonNode)))
             return new() { Members = [new("Json", type, ReadJson)] };
+        if (type == typeof(RaftResult))
+            return new() { Members = [new(nameof(RaftResult.Value), typeof(object), result => ((RaftResult)result).Value)] };
         if (ResultConverters.FindSides(type) is { } sides)
             return new() { TypeDigest = StableHash.Compute(type.Name), Members = sides, IsImmutable = true };
         if (ErrorConverter.IsLibraryError(type)) return new() { Members = ErrorConverter.Members, IsImmutable = true };

@@ -76,7 +76,7 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>
     /// member that is always written, is not nullable, and has no default value in the constructor.
     /// </exception>
     public T Deserialize(ReadOnlyMemory<byte> bytes) =>
-        Read(bytes, static (data, contract) => JsonSerializer.Deserialize(data.Span, contract)!);
+        Read(bytes, static (data, contract) => StateJson.Read(data.Span, contract));
 
     /// <inheritdoc/>
     /// <exception cref="JsonException">As for <see cref="Deserialize"/>.</exception>
@@ -86,7 +86,8 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>
     {
         // Not disposed: Dispose flushes even after an exception, which may have come from the destination.
         var json = new Utf8JsonWriter(writer);
-        JsonSerializer.Serialize(json, value, Contract);
+        if (value is not null && Contract.Converter is CaseConverter<T> cases) cases.Write(json, value, Options);
+        else JsonSerializer.Serialize(json, value, Contract);
         json.Flush();
     }
 
