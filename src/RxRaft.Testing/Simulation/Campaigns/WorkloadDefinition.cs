@@ -19,7 +19,7 @@ public record WorkloadDefinition<TState, TCommand, TResult>(
     /// times and the timers that the log shows. Then the test finds defects of the cluster, but not of the state machine.
     /// </summary>
     /// <remarks>
-    /// A model also gets the commands of timers, but no time. Its check is much faster if it implements
+    /// A model also gets the commands of timers, but no time. If no timer fires, its check is much faster when it implements
     /// <see cref="ISequentialModel{TState, TCommand, TResult}.GetPartitionKey"/>.
     /// </remarks>
     public ISequentialModel<TState, TCommand, TResult>? Model { get; init; }

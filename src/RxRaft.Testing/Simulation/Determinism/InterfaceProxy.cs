@@ -8,7 +8,7 @@ using System.Runtime.CompilerServices;
 
 namespace RxRaft.Testing;
 
-/// <summary>Implements an internal interface whose methods all return a value, and have no type parameters or references.</summary>
+/// <summary>Implements an internal interface whose methods all return a value, and have no type parameters or ref parameters.</summary>
 /// <remarks><c>DispatchProxy</c> of .NET 10 cannot do that if a type argument of the interface is internal to another assembly.</remarks>
 [UnconditionalSuppressMessage("Trimming", "IL2067", Justification = Trimming.NotWhenTrimmed)]
 [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Trimming.NotWhenTrimmed)]

@@ -13,6 +13,9 @@ internal sealed class RecordingStateMachine<TState, TCommand, TResult>(
     /// <summary>A recurring timer never ends, and the cluster may have to apply each one that a skip passes.</summary>
     private const int MaxSkippedTimers = 1_000;
 
+    /// <summary>After these, the search fires timers later and later, so that a tick each second does not hide next week.</summary>
+    private const int PunctualTimers = 100;
+
     /// <summary>A later timer means "never", and would overflow the clocks.</summary>
     private static readonly TimeSpan MaxSkip = TimeSpan.FromDays(50 * 365);
 
@@ -113,6 +116,7 @@ internal sealed class RecordingStateMachine<TState, TCommand, TResult>(
     private List<(TimeSpan Wait, Type? Command)> FindComingTimers()
     {
         var (state, start, wait) = (latestState, LatestContext, TimeSpan.Zero);
+        var passed = TimeSpan.Zero;
         var timers = new List<(TimeSpan, Type?)>();
         try
         {
@@ -120,7 +124,8 @@ internal sealed class RecordingStateMachine<TState, TCommand, TResult>(
             {
                 wait = Durations.Max(wait, due);
                 timers.Add((wait, command?.GetType()));
-                var context = start with { ElapsedTime = start.ElapsedTime + wait, WallClock = start.WallClock + wait };
+                passed = Durations.Max(wait, timers.Count > PunctualTimers && passed < MaxSkip ? 2 * passed : passed);
+                var context = start with { ElapsedTime = start.ElapsedTime + passed, WallClock = start.WallClock + passed };
                 state = base.Apply(state, command, context with { Index = start.Index + timers.Count, IsLookahead = true }).State;
             }
         }

@@ -13,6 +13,9 @@ public static class RollingUpgradeTest
     /// <summary>In each deployment, a state machine with timers gets these further steps, for what follows its deadlines.</summary>
     private const int StepsForTimers = 16;
 
+    /// <summary>Before the dates that a state machine may have in its code, and not too long before.</summary>
+    private static readonly DateTimeOffset Start = new(2020, 1, 1, 0, 0, 0, TimeSpan.Zero);
+
     /// <summary>
     /// Runs both versions in a simulated cluster of three nodes, with commands at every node and frequent snapshots. Node by node, it
     /// deploys the new version with the feature level held back, rolls it back, deploys it again, and restarts it at the new level.
@@ -29,7 +32,7 @@ public static class RollingUpgradeTest
     /// <remarks>
     /// Runs once from each level that both versions support, in virtual time on the calling thread. The cluster always begins at the lowest
     /// level of the old version, so the new one meets what remains of that level in states and stored results. Between commands,
-    /// both clocks of <see cref="ApplyContext"/> skip to coming timers, by up to 50 years or 1,000 timers at a time.
+    /// both clocks of <see cref="ApplyContext"/> skip to coming timers, by up to 50 years or 1,000 timers at a time. They begin in 2020.
     /// </remarks>
     public static RollingUpgradeResult Run<TOldState, TOldCommand, TOldResult, TState, TCommand, TResult>(
         WorkloadDefinition<TOldState, TOldCommand, TOldResult> oldVersion, WorkloadDefinition<TState, TCommand, TResult> newVersion,
@@ -61,7 +64,7 @@ public static class RollingUpgradeTest
                 FeatureLevelLimit = oldProgram.MinFeatureLevel,
             },
         };
-        using var cluster = new SimulatedCluster(options, new HistoricalScheduler()).Start();
+        using var cluster = new SimulatedCluster(options, new HistoricalScheduler(Start)).Start();
         var (random, commandCount, upgraded) = (new SeededRandom(seed), 0, new Dictionary<NodeId, bool>());
         var usedKeys = new List<string>();
         var timerEntries = new List<LogPosition>();
