@@ -328,7 +328,7 @@ public class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<TState,
     }
 
     private protected Task<T> Propose<T>(
-        TCommand command, string? key, Func<TCommand, TResult, T> select, CancellationToken cancellationToken)
+        TCommand command, string? key, Func<Type, TResult, T> select, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(command);
         var sample = Telemetry?.ProposalLatency?.Start();
@@ -341,6 +341,6 @@ public class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<TState,
 
     // A separate method, so that calls without telemetry allocate no closure.
     private Task<T> ProposeWithTelemetry<T>(
-        INodeTelemetry telemetry, TCommand command, string? key, Func<TCommand, TResult, T> select, CancellationToken cancellationToken) =>
+        INodeTelemetry telemetry, TCommand command, string? key, Func<Type, TResult, T> select, CancellationToken cancellationToken) =>
         telemetry.MeasureProposal(() => client.Propose(command, key, select, cancellationToken));
 }

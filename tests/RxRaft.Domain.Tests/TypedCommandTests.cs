@@ -149,6 +149,15 @@ public sealed class TypedCommandTests : IDisposable
         new WorkloadDefinition<Tally>(new NextTallies(), (random, number, _) => random.NextBool(0.2) ? new Reset() : new Increase(number)))
         .UntestedCommands);
 
+    [Fact]
+    public void Command_needs_the_level_of_a_command_inside_it()
+    {
+        IStateMachine<Tally, ICommand<Tally>, RaftResult> machine = new Tallies(typeof(Reset), typeof(Returning<Seq<ICommand<Tally>>>));
+
+        Assert.Equal(1, machine.GetFeatureLevel(new Returning<Seq<ICommand<Tally>>>(Empty)));
+        Assert.Equal(2, machine.GetFeatureLevel(new Returning<Seq<ICommand<Tally>>>(Seq1<ICommand<Tally>>(new Reset()))));
+    }
+
     private static string Write<T>(ISerializer<T> serializer, T value)
     {
         var bytes = new ArrayBufferWriter<byte>();

@@ -19,7 +19,7 @@ internal sealed class PagedQueue<T>(int pageBits)
 
     public T this[long position] => GetPage(position)[GetOffsetInPage(position)];
 
-    /// <remarks>A copy of a span with references would make the next garbage collection search it, even if they are all old.</remarks>
+    /// <remarks>Avoids the overload for spans: a bulk copy of references marks the GC's card table, even if all objects are old.</remarks>
     public void Add(T item)
     {
         AddPageIfFull();

@@ -269,7 +269,7 @@ public class RaftClient<TState, TCommand, TResult> : IRaftClient<TState, TComman
         (new(value.Index), serializer.ReadAnswer(value.Value_.Memory));
 
     private protected Task<T> Propose<T>(
-        TCommand command, string? key, Func<TCommand, TResult, T> select, CancellationToken cancellationToken)
+        TCommand command, string? key, Func<Type, TResult, T> select, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(command);
         return client.Propose(command, key, select, cancellationToken);

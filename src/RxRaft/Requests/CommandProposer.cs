@@ -20,14 +20,14 @@ internal sealed class CommandProposer<TCommand, TResult>(ICommandChannel<TComman
     private (Task<RequestOutcome<ClientSession>> Attempt, Deadline Deadline)? opening;
 
     /// <summary>Selects the result as it is.</summary>
-    public static Func<TCommand, TResult, TResult> WholeResult { get; } = static (_, result) => result;
+    public static Func<Type, TResult, TResult> WholeResult { get; } = static (_, result) => result;
 
     /// <summary>Proposes a command, and returns what a function selects of its result.</summary>
-    /// <param name="select">Must be quick. It may throw only an <see cref="ArgumentException"/>, which the caller gets.</param>
+    /// <param name="select">Also gets the class of the command. It may throw only an <see cref="ArgumentException"/>.</param>
     public Task<T> Propose<T>(
-        TCommand value, string? idempotencyKey, Func<TCommand, TResult, T> select, CancellationToken cancellationToken)
+        TCommand value, string? idempotencyKey, Func<Type, TResult, T> select, CancellationToken cancellationToken)
     {
-        var call = new Call<T>(this, value, select) { CancellationToken = cancellationToken };
+        var call = new Call<T>(this, value!.GetType(), select) { CancellationToken = cancellationToken };
         Start(call, value, idempotencyKey);
         return call.Result;
     }
@@ -119,7 +119,7 @@ internal sealed class CommandProposer<TCommand, TResult>(ICommandChannel<TComman
     }
 
     /// <summary>One call of <see cref="Propose"/>.</summary>
-    private sealed class Call<T>(CommandProposer<TCommand, TResult> client, TCommand value, Func<TCommand, TResult, T> select)
+    private sealed class Call<T>(CommandProposer<TCommand, TResult> client, Type commandType, Func<Type, TResult, T> select)
         : ClientCommand<TResult>
     {
         private readonly TaskCompletionSource<T> completion = new(client.requests.CallerTaskOptions);
@@ -157,7 +157,7 @@ internal sealed class CommandProposer<TCommand, TResult>(ICommandChannel<TComman
         {
             try
             {
-                completion.SetResult(select(value, result));
+                completion.SetResult(select(commandType, result));
             }
             catch (ArgumentException failure)
             {

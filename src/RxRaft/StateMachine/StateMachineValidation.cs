@@ -15,6 +15,7 @@ internal static class StateMachineValidation
         try
         {
             if (KeptTypes.IsNative) stateMachine.InspectAllTypes();
+            else ImplicitTypeClasses.Prepare(typeof(TState));
             stateMachine.RequireImmutableTypes();
             stateMachine.RequireSerializableState();
             stateMachine.RequireConstantInitialState();

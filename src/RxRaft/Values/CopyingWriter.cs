@@ -2,7 +2,7 @@ using System.Buffers;
 
 namespace RxRaft;
 
-/// <summary>Keeps a copy of the bytes that it passes on. The destination gets them at once, so its limit can end a large value.</summary>
+/// <summary>Keeps a copy of the bytes that it passes on. The destination gets them at once, so it can enforce a size limit.</summary>
 internal sealed class CopyingWriter(IBufferWriter<byte> destination) : IBufferWriter<byte>
 {
     private readonly ArrayBufferWriter<byte> copy = new();

@@ -40,6 +40,16 @@ internal sealed record Price(decimal Net)
     public decimal Gross { get; } = Net * 1.2m;
 }
 
+internal sealed record Preferences(Switch Mails, Fin<int> Last, int Retries = 3, int? Limit = 100)
+{
+    public static Preferences Cleared => new(new() { IsOn = false }, Error.New("no"), Retries: 0, Limit: null);
+}
+
+internal sealed record Switch
+{
+    public bool IsOn { get; init; } = true;
+}
+
 internal sealed record SoldOut(OrderId Order) : Expected("sold out", 410);
 
 [ValueObject<int>]

@@ -30,6 +30,9 @@ public sealed class ShapeTests
         ["struct with JsonConstructor"] = Plain(new MarkedSeatId(7), seat => $"{seat.Value}"),
         ["private init"] = Converted(Verdict.Refused, Convert((Verdict verdict) => verdict.IsRefused, no => no ? Verdict.Refused : new())),
         ["private init with JsonInclude"] = Plain(MarkedVerdict.Refused),
+        ["omitted nulls"] = WithOptions(Preferences.Cleared, new() { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull }),
+        ["omitted defaults"] = WithOptions(Preferences.Cleared, new() { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault }),
+        ["policy for keys"] = WithOptions(IndexBy("Ada"), new() { DictionaryKeyPolicy = JsonNamingPolicy.CamelCase }, ShowItems),
         ["frozen set"] = Plain(FrozenSet.Create(1, 2), ShowItems),
         ["dictionary by record"] = Plain(ImmutableDictionary<OrderId, int>.Empty.Add(Order, 1).Add(new(8), 2), ShowItems),
         ["dictionary by tuple"] = Plain<IReadOnlyDictionary<(int, string), int>>(IndexBy((7, "a")), ShowItems),
@@ -88,7 +91,7 @@ public sealed class ShapeTests
     public Task Query_for_seat_7_does_not_answer_for_seat_0() => Shapes["struct with a constructor"].CheckAsync();
 
     [Fact]
-    public void Object_is_refused_because_it_would_arrive_as_a_JsonElement() => AssertRefusedEverywhere<object>("declare it with its type");
+    public void Object_is_refused_because_it_would_arrive_as_a_JsonElement() => AssertRefusedEverywhere<object>("with its real type");
 
     [Fact]
     public void Key_that_compares_references_is_refused() =>
@@ -97,7 +100,19 @@ public sealed class ShapeTests
     [Fact]
     public void Error_of_the_application_must_be_listed() => AssertRefusedEverywhere<Fin<int>>("add [JsonDerivedType(typeof(SoldOut)");
 
+    [Fact]
+    public void Sorted_ids_that_compare_by_culture_are_refused_at_the_start()
+    {
+        var options = SimulatedClusterOptions.Create(nodes: 1, seed: 1).WithStateMachine(new Idle<Map<Sku, int>, int, int>());
+        using var cluster = new SimulatedCluster(options, new TestScheduler());
+
+        Assert.Contains("(Sku) by culture", Assert.ThrowsAny<Exception>(cluster.Start).Message, StringComparison.Ordinal);
+    }
+
     private static Shape<T> Plain<T>(T value, Func<T, string>? show = null) => Converted(value, converters: null, show);
+
+    private static Shape<T> WithOptions<T>(T value, JsonSerializerOptions options, Func<T, string>? show = null) =>
+        Converted(value, options, show) with { IsRefusedByDefault = false };
 
     private static Shape<T> Converted<T>(T value, JsonSerializerOptions? converters, Func<T, string>? show = null) =>
         new(value, show ?? (shown => $"{shown}"), IsMutable: false, converters);
@@ -135,16 +150,17 @@ public sealed class ShapeTests
         }
     }
 
-    /// <param name="Converters">Null if the value needs none. Otherwise it must be refused without them.</param>
-    private sealed record Shape<T>(T Value, Func<T, string> Show, bool IsMutable, JsonSerializerOptions? Converters) : IShape
+    private sealed record Shape<T>(T Value, Func<T, string> Show, bool IsMutable, JsonSerializerOptions? Options) : IShape
     {
+        public bool IsRefusedByDefault { get; init; } = Options is not null;
+
         public async Task CheckAsync()
         {
-            if (Converters is not null) AssertRefusedEverywhere<T>("JsonConverter");
-            new Journey<T>(Value, Show, Converters, IsMutable).Simulate();
+            if (IsRefusedByDefault) AssertRefusedEverywhere<T>("JsonConverter");
+            new Journey<T>(Value, Show, Options, IsMutable).Simulate();
 
             var data = Directory.CreateTempSubdirectory("rxraft-");
-            await new Journey<T>(Value, Show, Converters, IsMutable).RunAsync(data.FullName).WaitAsync(TimeSpan.FromMinutes(3));
+            await new Journey<T>(Value, Show, Options, IsMutable).RunAsync(data.FullName).WaitAsync(TimeSpan.FromMinutes(3));
             data.Delete(recursive: true);
         }
     }

@@ -5,7 +5,7 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace RxRaft;
 
-/// <summary>Converts a value inside the stored name of its command.</summary>
+/// <summary>Converts a value that is wrapped in an object, with its command's stored name as the key.</summary>
 internal abstract class StoredNameConverter<TState, T>(CommandTable<TState> table) : CaseConverter<T>
 {
     private readonly (byte[] Start, CommandKind<TState> Kind)[] starts =
@@ -13,7 +13,7 @@ internal abstract class StoredNameConverter<TState, T>(CommandTable<TState> tabl
 
     public CommandTable<TState> Table { get; } = table;
 
-    /// <remarks>Every node reads every command. So what this class has written is cut out of its name, and parsed only once.</remarks>
+    /// <remarks>Every node reads every command. So the wrapper is removed without parsing, and the content is parsed only once.</remarks>
     public override T ReadDocument(ReadOnlySpan<byte> json, JsonTypeInfo<T> contract)
     {
         foreach (var (start, kind) in starts)
@@ -43,6 +43,8 @@ internal sealed class CommandConverter<TState>(CommandTable<TState> table) : Sto
 {
     public override UnionCase[] Cases => [.. Table.Kinds.Select(kind => new UnionCase(kind.Name, kind.Type))];
 
+    public override Type GetContentType(ICommand<TState> value) => Table[value.GetType()].Type;
+
     public override void Write(Utf8JsonWriter writer, ICommand<TState> value, JsonSerializerOptions options)
     {
         WriteStart(writer, value.GetType()).Write(writer, value, options);
@@ -57,6 +59,8 @@ internal sealed class CommandConverter<TState>(CommandTable<TState> table) : Sto
 internal sealed class RaftResultConverter<TState>(CommandTable<TState> table) : StoredNameConverter<TState, RaftResult>(table)
 {
     public override UnionCase[] Cases => [.. Table.Kinds.Select(kind => new UnionCase(kind.Name, kind.ResultType))];
+
+    public override Type GetContentType(RaftResult value) => Table[value.CommandType].ResultType;
 
     public override void Write(Utf8JsonWriter writer, RaftResult value, JsonSerializerOptions options)
     {

@@ -1,3 +1,4 @@
+using System.Linq;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
@@ -6,6 +7,8 @@ namespace RxRaft;
 /// <summary>One type of command, for code that does not know that type. Thread-safe.</summary>
 internal abstract class CommandKind<TState>(RaftCommandAttribute declaration, Type type, Type resultType)
 {
+    private bool? mayContainCommands;
+
     public string Name => declaration.Name;
 
     public JsonEncodedText EncodedName { get; } = JsonEncodedText.Encode(declaration.Name);
@@ -15,6 +18,9 @@ internal abstract class CommandKind<TState>(RaftCommandAttribute declaration, Ty
     public Type Type => type;
 
     public Type ResultType => resultType;
+
+    /// <summary>Whether it has another command as a member, for example to schedule it.</summary>
+    public bool MayContainCommands => mayContainCommands ??= SchemaDigest.FindTypes(type).Contains(typeof(ICommand<TState>));
 
     public abstract (TState State, RaftResult Result) Apply(TState state, ICommand<TState> command, ApplyContext context);
 

@@ -62,7 +62,7 @@ internal sealed class CommandTable<TState>
         if (type.GetCustomAttribute<RaftCommandAttribute>() is not { Name.Length: > 0 } declaration)
             return $"{type.Name} has no stored name: add [RaftCommand(\"{JsonNamingPolicy.KebabCaseLower.ConvertName(type.Name)}\")] to it";
         if (byName.TryGetValue(declaration.Name, out var other))
-            return $"{other.Type} and {type} both have the name '{declaration.Name}': give the newer one another";
+            return $"{other.Type} and {type} both have the name '{declaration.Name}': change [RaftCommand] on the newer one";
 
         Type[] arguments = [typeof(TState), type, contract.GenericTypeArguments[1]];
         var kind = (CommandKind<TState>)KeptTypes.CreateHelper(typeof(CommandKind<,,>), type, arguments, declaration);

@@ -1,5 +1,6 @@
 using System.Collections.Generic;
 using System.Linq;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 
 namespace RxRaft;
@@ -27,7 +28,7 @@ public abstract class JsonStateMachine<TState>
             machine => new CommandTable<TState>(machine, commandTypes ?? FindTypes(machine)).Converters) =>
         commands = CommandTable<TState>.Find(this)!;
 
-    /// <summary>Calls the command's own <c>Apply</c>. An override can add what all commands share, and must return that result.</summary>
+    /// <summary>Calls the command's own <c>Apply</c>. An override can add logic for all commands, but must keep the result.</summary>
     /// <inheritdoc path="/*[not(self::summary)]"/>
     public override (TState State, RaftResult Result) Apply(TState state, ICommand<TState> command, ApplyContext context)
     {
@@ -36,8 +37,22 @@ public abstract class JsonStateMachine<TState>
     }
 
     // An override of GetFeatureLevel for one new member must not hide the levels that the commands declare.
-    int IStateMachine<TState, ICommand<TState>, RaftResult>.GetFeatureLevel(ICommand<TState> command) =>
-        Math.Max(commands[command.GetType()].FeatureLevel, GetFeatureLevel(command));
+    int IStateMachine<TState, ICommand<TState>, RaftResult>.GetFeatureLevel(ICommand<TState> command) => GetHighestLevel(command);
+
+    private int GetHighestLevel(ICommand<TState> command)
+    {
+        var kind = commands[command.GetType()];
+        var level = Math.Max(kind.FeatureLevel, GetFeatureLevel(command));
+        return kind.MayContainCommands ? FindCommandsIn(command).Select(GetHighestLevel).Append(level).Max() : level;
+    }
+
+    private static IEnumerable<ICommand<TState>> FindCommandsIn(object value)
+    {
+        RuntimeHelpers.EnsureSufficientExecutionStack();        // a cycle must not end the process
+        var shape = ValueShape.For(value.GetType());
+        var parts = shape.Members.Select(member => member.Read(value)).Concat(shape.GetItems?.Invoke(value).Cast<object?>() ?? []);
+        return parts.OfType<object>().SelectMany(part => part is ICommand<TState> command ? [command] : FindCommandsIn(part));
+    }
 
     private static IEnumerable<Type> FindTypes(Type machine) =>
         StateMachineOptions.FindAssemblies(machine, typeof(TState)).SelectMany(DeclaredPart.GetTypes);

@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 
 namespace RxRaft;
 
-/// <summary>The result of any <see cref="ICommand{TState, TResult}"/>, where several types meet, as in the feed. Immutable.</summary>
+/// <summary>The result of any <see cref="ICommand{TState, TResult}"/>, for APIs with all commands, such as the feed. Immutable.</summary>
 /// <remarks>Two are equal if their commands have the same type, and their values are equal.</remarks>
 public readonly record struct RaftResult
 {

@@ -17,7 +17,7 @@ internal static class TypedCommands
         this IStateMachine<TState, TCommand, TResult> machine) => (IStateMachine<TState, ICommand<TState>, RaftResult>)machine;
 
     /// <inheritdoc cref="RaftResult.Unwrap{TResult}(Type)"/>
-    public static TResult GetResult<TResult>(object command, RaftResult result) => result.Unwrap<TResult>(command.GetType());
+    public static TResult GetResult<TResult>(Type command, RaftResult result) => result.Unwrap<TResult>(command);
 
     public static async IAsyncEnumerable<TResult> Unwrap<TResult>(
         IAsyncEnumerable<RaftResult> results, [EnumeratorCancellation] CancellationToken cancellationToken = default)

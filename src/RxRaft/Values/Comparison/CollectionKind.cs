@@ -175,7 +175,7 @@ internal sealed class CollectionKind
 
     private static string DescribeCultureInKeys(Type key) =>
         $"compares the strings in its keys ({GetName(key)}) by culture, which differs between machines: "
-        + "use a record as the key, with a CompareTo that calls string.CompareOrdinal";
+        + "use a record as the key, with a CompareTo that calls string.CompareOrdinal, or a collection that is not sorted";
 
     /// <summary>An unknown collection counts as unordered: it may be a hash table.</summary>
     private bool HasOrder(Type type)

@@ -69,13 +69,17 @@ internal static class CultureDependence
     };
 
     /// <summary>Compares keys that differ in one string at a time, because a comparison ends at the first difference.</summary>
-    private static bool Probe(object comparer, Type type) => RunWithSpy(() =>
+    /// <remarks>An id of Vogen refuses a comparison unless a flag says that it is initialized.</remarks>
+    private static bool Probe(object comparer, Type type) => Probe(comparer, type, flags: false) || Probe(comparer, type, flags: true);
+
+    private static bool Probe(object comparer, Type type, bool flags) => RunWithSpy(() =>
     {
-        var original = new KeyFactory(changedNumber: -1, "");
+        var original = new KeyFactory(changedNumber: -1, "", flags);
         var key = original.Create(type);
         for (var number = 0; number < original.StringCount; number++)
         {
-            bool IsEqualWith(string text) => KeyComparers.For(type).AreEqual(comparer, key, new KeyFactory(number, text).Create(type));
+            bool IsEqualWith(string text) =>
+                KeyComparers.For(type).AreEqual(comparer, key, new KeyFactory(number, text, flags).Create(type));
 
             // The spy cannot see the use of a fixed culture.
             if (!IsEqualWith("b") && !IsEqualWith("ab") && IsEqualWith(TextWithSoftHyphen) && !IsEqualWith("a-")) return true;
@@ -108,7 +112,7 @@ internal static class CultureDependence
     }
 
     /// <summary>Creates a key without calling its constructors. Its strings are "a", except the one with the given number.</summary>
-    private sealed class KeyFactory(int changedNumber, string changedText)
+    private sealed class KeyFactory(int changedNumber, string changedText, bool flags)
     {
         public int StringCount { get; private set; }
 
@@ -116,6 +120,7 @@ internal static class CultureDependence
         public object? Create(Type type, int depth = 0)
         {
             if (type == typeof(string)) return StringCount++ == changedNumber ? changedText : "a";
+            if (type == typeof(bool)) return flags;
 
             var isComposite = !ValueShape.IsLibraryType(type) || type.IsAssignableTo(typeof(ITuple));
             if (!isComposite || type.IsAbstract || type.IsEnum || depth == MaxDepth) return null;

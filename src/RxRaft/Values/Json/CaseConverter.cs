@@ -36,6 +36,9 @@ internal abstract class CaseConverter<T> : JsonConverter<T>, ICaseConverter
         return reader.Read() && reader.TokenType == JsonTokenType.EndObject ? value : throw CreateMalformed();
     }
 
+    /// <summary>Returns a declared type that covers all data of a value.</summary>
+    public virtual Type GetContentType(T value) => typeof(T);
+
     /// <summary>Reads a value that is the whole document.</summary>
     public virtual T ReadDocument(ReadOnlySpan<byte> json, JsonTypeInfo<T> contract) => JsonSerializer.Deserialize(json, contract)!;
 

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Collections.Frozen;
 using System.Collections.Generic;
 using System.Collections.Immutable;
@@ -137,7 +138,7 @@ internal sealed class CollectionConverters(bool writesKinds) : JsonConverterFact
         }
     }
 
-    /// <param name="labelledToken">Begins a collection with a label. In the usual JSON, no text follows it.</param>
+    /// <param name="labelledToken">Begins a collection with a label. Without a label, no string or name follows this token.</param>
     /// <remarks>The items are converted with contracts from <see cref="JsonMetadataServices"/>, which bypass this converter.</remarks>
     private abstract class LabelConverter<TCollection, TItem>(Settings settings, JsonTokenType labelledToken)
         : JsonConverter<TCollection>, ICollectionConverter
@@ -273,16 +274,23 @@ internal sealed class CollectionConverters(bool writesKinds) : JsonConverterFact
 
         private bool AreKeysNames(TCollection entries) => FallbackContracts.IsScalar(typeof(TKey))
             || (dictionary.Options.GetTypeInfo(typeof(TKey)) is { Kind: JsonTypeInfoKind.None, Converter: JsonConverter<TKey> converter }
-                && (!entries.Any() || (areKeysNames ??= CanWriteName(converter, entries.First().Key))));
+                && (!entries.Any() || (areKeysNames ??= CanConvertName(converter, entries.First().Key))));
 
         /// <remarks>A converter does not say whether it supports names, and a native program cannot see its overrides.</remarks>
-        private bool CanWriteName(JsonConverter<TKey> converter, TKey key)
+        private bool CanConvertName(JsonConverter<TKey> converter, TKey key)
         {
-            using var writer = new Utf8JsonWriter(System.IO.Stream.Null);
+            var json = new ArrayBufferWriter<byte>();
+            using var writer = new Utf8JsonWriter(json);
             writer.WriteStartObject();
             try
             {
                 converter.WriteAsPropertyName(writer, key, dictionary.Options);
+                writer.WriteNullValue();
+                writer.Flush();
+                var reader = new Utf8JsonReader(json.WrittenSpan);
+                reader.Read();
+                reader.Read();
+                converter.ReadAsPropertyName(ref reader, typeof(TKey), dictionary.Options);
                 return true;
             }
             catch (Exception failure) when (failure is NotSupportedException or JsonException)      // NodaTime throws the second

@@ -49,13 +49,14 @@ internal sealed class ErrorConverter(params UnionCase[] ownErrors) : CaseConvert
     public static string DescribeListing(Type error) =>
         $"add [JsonDerivedType(typeof({error.Name}), \"{error.Name}\")] to your class that derives from JsonStateMachine";
 
-    /// <summary>Leaves out what an application's error inherits and cannot set, such as its <c>Exception</c>.</summary>
+    /// <summary>Leaves out what an application's error inherits and cannot set. Browsers need its code and its message.</summary>
     public static void OmitComputedProperties(JsonTypeInfo contract)
     {
         if (contract.Kind != JsonTypeInfoKind.Object || !contract.Type.IsSubclassOf(typeof(Error))) return;
 
         foreach (var property in contract.Properties.ToList())
-            if (IsLibraryError(property.DeclaringType) && property is { Set: null, AssociatedParameter: null })
+            if (IsLibraryError(property.DeclaringType) && property is { Set: null, AssociatedParameter: null }
+                && (property.AttributeProvider as MemberInfo)?.Name is not (nameof(Error.Code) or nameof(Error.Message)))
                 contract.Properties.Remove(property);
     }
 

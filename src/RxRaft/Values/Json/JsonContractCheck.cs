@@ -51,7 +51,7 @@ internal sealed class JsonContractCheck
         return check.problems;
     }
 
-    /// <summary>Joins problems. No attribute can be added to the type of another library, so it names the other way.</summary>
+    /// <summary>Joins problems. No attribute can be added to the type of another library, so it also suggests a converter.</summary>
     public static string Describe(IEnumerable<string> problems)
     {
         var text = string.Join("; ", problems);
@@ -66,7 +66,7 @@ internal sealed class JsonContractCheck
         {
             var check = new JsonContractCheck(options, refusesCultures: false, application: []);
             check.CheckType(type, "");
-            return check is { problems: [], hasUnprovenMembers: false };
+            return check is { problems: [], hasUnprovenMembers: false } && options.ReferenceHandler is null;
         });
 
     /// <summary>Returns one text for each derived type that lacks its attribute, from the type's assembly and from another one.</summary>
@@ -127,7 +127,7 @@ internal sealed class JsonContractCheck
     /// <summary>Explains why System.Text.Json cannot restore a type that it writes as a whole; null if it can.</summary>
     private static string? FindUnsupported(Type type) =>
         type.IsVariableBoundArray ? "has several dimensions: use an array of arrays"
-        : type == typeof(object) ? "is an object, which is read back as a JsonElement: declare it with its type, or as a JsonElement"
+        : type == typeof(object) ? "is declared as object, so it is read back as a JsonElement: declare it with its real type"
         : type.IsAssignableTo(typeof(Delegate)) || type.IsAssignableTo(typeof(MemberInfo)) ? "is code, not data: use a name or an enum"
         : null;
 
@@ -136,9 +136,11 @@ internal sealed class JsonContractCheck
         foreach (var (name, type) in union.Cases) CheckType(type, $"({path} as {name})");
         if (union is not ErrorConverter errors) return;
 
+        // By name, because the tests of an upgrade have a copy of the released errors in another namespace.
         problems.AddRange(application.SelectMany(assembly => DeclaredPart.FindDerivedTypes(errors.Type, assembly))
-            .Where(error => error is { IsAbstract: false, IsNestedPrivate: false }).Except(union.Cases.Select(listed => listed.Type))
-            .Select(error => $"{path} can have the type {error.Name}, which is not listed: {ErrorConverter.DescribeListing(error)}"));
+            .Where(error => error is { IsAbstract: false, IsNestedPrivate: false })
+            .ExceptBy(union.Cases.Select(listed => listed.Type.Name), error => error.Name)
+            .Select(error => $"{path} can have the type {error}, which is not listed: {ErrorConverter.DescribeListing(error)}"));
     }
 
     private void CheckCollection(JsonTypeInfo contract, string path)
@@ -199,6 +201,8 @@ internal sealed class JsonContractCheck
         if (contract.CreateObject is not null || type.IsValueType
             || (!type.IsAbstract && contract.ConstructorAttributeProvider is not null))
             CheckMembers(contract, path);
+        else if (ValueShape.IsOneOf(type, typeof(ICommand<,>)))
+            problems.Add($"{path} can be several commands: declare it as ICommand<{type.GenericTypeArguments[0].Name}>");
         else if (contract.PolymorphismOptions is null)
             problems.Add(type.IsAbstract
                 ? $"{path} has the abstract type {type.Name}: list its derived types with [JsonDerivedType]"
@@ -223,7 +227,8 @@ internal sealed class JsonContractCheck
 
         var members = DataMember.FindAll(contract.Type);
         var unrestored = members.Where(member => !restored.Any(property => member.HasName(GetName(property)))).ToList();
-        hasUnprovenMembers |= unrestored.Count > 0;
+        hasUnprovenMembers |= !unrestored.TrueForAll(member => IsSetForError(contract.Type, member))
+            || restored.Exists(property => OmittedMembers.MayBeLost(contract, property));
 
         // A callback or a hand-written setter can fill any field.
         if (contract.OnDeserialized is not null
@@ -233,6 +238,10 @@ internal sealed class JsonContractCheck
             if (FindLoss(contract.Type, member, parameters.Length > 0, restored.Count == 0) is { } loss)
                 problems.Add($"{path}.{member.Name} {loss}");
     }
+
+    /// <summary>Whether a member is inherited from an error of LanguageExt, and so is set by the only constructor.</summary>
+    private static bool IsSetForError(Type type, DataMember member) =>
+        ErrorConverter.IsLibraryError(member.Field.DeclaringType!) && type.GetConstructors(Instance).Length == 2;   // one copies a record
 
     /// <summary>Explains how a member that is not read from JSON loses its value; null if it may be computed.</summary>
     private static string? FindLoss(Type type, DataMember member, bool hasParameters, bool isNothingRestored)

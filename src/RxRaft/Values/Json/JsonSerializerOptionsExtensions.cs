@@ -1,3 +1,4 @@
+using System.Linq;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
@@ -22,6 +23,7 @@ public static class JsonSerializerOptionsExtensions
     internal static JsonSerializerOptions AddConvertersOf(this JsonSerializerOptions options, JsonSerializerOptions ofStateMachine)
     {
         foreach (var converter in ofStateMachine.Converters) options.Converters.Add(converter);
+        MergeErrors(options);
         options.IncludeFields |= ofStateMachine.IncludeFields;
         options.TypeInfoResolver = JsonTypeInfoResolver.Combine(options.TypeInfoResolver, ofStateMachine.TypeInfoResolver);
         StateJson.AddTypes(options, writesKinds: false);
@@ -35,4 +37,11 @@ public static class JsonSerializerOptionsExtensions
         ?? (machine.CommandSerializer as SystemTextJsonSerializer<TCommand>)?.GivenOptions
         ?? (machine.ResultSerializer as SystemTextJsonSerializer<TResult>)?.GivenOptions
         ?? FallbackContracts.DefaultOptions;
+
+    /// <summary>Only the first converter for a type is used, but several state machines may list errors.</summary>
+    private static void MergeErrors(JsonSerializerOptions options)
+    {
+        if (options.Converters.OfType<ErrorConverter>().ToList() is [var first, _, ..] all)
+            options.Converters[options.Converters.IndexOf(first)] = new ErrorConverter([.. all.SelectMany(errors => errors.Cases)]);
+    }
 }

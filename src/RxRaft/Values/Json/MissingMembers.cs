@@ -21,7 +21,9 @@ internal static class MissingMembers
     private const int MaxLevels = 8;
 
     private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> Copies = [];
-    private static readonly Func<object, object?, bool> Always = static (_, _) => true;
+
+    /// <summary>The condition of a required member.</summary>
+    public static readonly Func<object, object?, bool> Always = static (_, _) => true;
 
     /// <summary>Returns a copy of options, for reading.</summary>
     public static JsonSerializerOptions Reject(JsonSerializerOptions options) =>
@@ -125,7 +127,7 @@ internal static class MissingMembers
     private static object? GetDefault(JsonPropertyInfo property) => property.AssociatedParameter?.DefaultValue
         ?? (CanBeNull(property.PropertyType) ? null : RuntimeHelpers.GetUninitializedObject(property.PropertyType));
 
-    private static bool CanBeNull(Type type) => !type.IsValueType || Nullable.GetUnderlyingType(type) is not null;
+    public static bool CanBeNull(Type type) => !type.IsValueType || Nullable.GetUnderlyingType(type) is not null;
 
     private sealed record Member(Type Owner, string Name);
 }

@@ -1,6 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Linq;
-using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -9,7 +8,6 @@ using System.Text.Json.Serialization.Metadata;
 namespace RxRaft;
 
 /// <summary>Extends the options of System.Text.Json where it would lose data without an error.</summary>
-[UnconditionalSuppressMessage("Trimming", "IL2072", Justification = Trimming.GeneratedList)]
 [UnconditionalSuppressMessage("Trimming", "IL2075", Justification = Trimming.GeneratedList)]
 internal static class StateJson
 {
@@ -65,10 +63,11 @@ internal static class StateJson
         var copy = new JsonSerializerOptions(options) { Converters = { new UtcDateTimeConverter() } };
         AddTypes(copy, writesKinds: isForState && options.ReferenceHandler is null);
 
-        var resolver = copy.TypeInfoResolver!
+        copy.DictionaryKeyPolicy = null;        // it renames keys only when they are written
+        copy.TypeInfoResolver = copy.TypeInfoResolver!
             .WithAddedModifier(RejectUnknownDerivedTypes)
-            .WithAddedModifier(MissingMembers.WriteRequiredNulls);
-        copy.TypeInfoResolver = isForState ? resolver.WithAddedModifier(OmitOnlyExactDefaults) : resolver;
+            .WithAddedModifier(MissingMembers.WriteRequiredNulls)
+            .WithAddedModifier(OmittedMembers.OmitOnlyWhatIsRestored);
         if (isForState)
         {
             // Only then does a missing member show an older snapshot. Older programs skip a null that they do not know.
@@ -84,21 +83,6 @@ internal static class StateJson
 
         copy.MakeReadOnly();
         return copy;
-    }
-
-    /// <summary>System.Text.Json also omits 0.00m and -0.0, which are equal to the default, but do not behave like it.</summary>
-    private static void OmitOnlyExactDefaults(JsonTypeInfo contract)
-    {
-        foreach (var property in contract.Properties)
-        {
-            var condition = (property.AttributeProvider as MemberInfo)?.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition;
-            if ((condition ?? contract.Options.DefaultIgnoreCondition) != JsonIgnoreCondition.WhenWritingDefault
-                || !property.PropertyType.IsValueType || Nullable.GetUnderlyingType(property.PropertyType) is not null) continue;
-
-            var zero = RuntimeHelpers.GetUninitializedObject(property.PropertyType);
-            var zeroDigest = ValueDigest.Compute(zero);
-            property.ShouldSerialize = (_, value) => !zero.Equals(value) || ValueDigest.Compute(value) != zeroDigest;
-        }
     }
 
     /// <summary>Writes tuples exactly as <see cref="JsonSerializerOptions.IncludeFields"/> does, but changes no other type.</summary>

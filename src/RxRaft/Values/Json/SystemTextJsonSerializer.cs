@@ -8,14 +8,14 @@ namespace RxRaft;
 
 /// <summary>Serializes values as JSON in UTF-8 with System.Text.Json.</summary>
 /// <remarks>
-/// Uses a copy of the options that also supports tuples, dictionaries with any keys, and these types of LanguageExt: <c>Option</c>,
+/// Uses a copy of the options that also supports tuples, dictionaries with typed keys, and these types of LanguageExt: <c>Option</c>,
 /// <c>Either</c>, <c>Fin</c>, <c>Validation</c>, <c>Error</c>, <c>Seq</c>, <c>Arr</c>, <c>Lst</c>, <c>Set</c>, <c>HashSet</c>, <c>Map</c>
 /// and <c>HashMap</c>. So that all machines read the same value, the sorted collections of .NET get <see cref="StringComparer.Ordinal"/>
 /// for strings, and a local <see cref="DateTime"/> becomes one in UTC. Converters in the options take precedence. Thread-safe.
 /// </remarks>
 public sealed class SystemTextJsonSerializer<T> : ISerializer<T>
 {
-    /// <summary>Whether each value is compared with its copy. Null until the first one is written.</summary>
+    /// <summary>Whether any value is compared with its copy. Null until the first one is written.</summary>
     private bool? readsBack;
 
     /// <summary>Creates a serializer for commands, results and queries. It writes the usual JSON.</summary>
@@ -66,7 +66,7 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>
     /// <remarks>If the declarations do not show that all members are restored, each value but a state is read back and compared.</remarks>
     public void Serialize(T value, IBufferWriter<byte> writer)
     {
-        if (readsBack ??= !JsonContractCheck.RestoresAllMembers(typeof(T), Options)) WriteAndCompare(value, writer);
+        if (NeedsComparison(value)) WriteAndCompare(value, writer);
         else Write(value, writer);
     }
 
@@ -81,6 +81,11 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>
     /// <inheritdoc/>
     /// <exception cref="JsonException">As for <see cref="Deserialize"/>.</exception>
     public T DeserializeSequence(ReadOnlySequence<byte> bytes) => Read(bytes, ReadSequence);
+
+    /// <remarks>One doubtful type of command must not slow down the others.</remarks>
+    private bool NeedsComparison(T value) =>
+        (readsBack ??= !JsonContractCheck.RestoresAllMembers(typeof(T), Options)) && value is not null
+        && !(Contract.Converter is CaseConverter<T> cases && JsonContractCheck.RestoresAllMembers(cases.GetContentType(value), Options));
 
     private void Write(T value, IBufferWriter<byte> writer)
     {

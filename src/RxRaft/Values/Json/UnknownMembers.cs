@@ -52,8 +52,8 @@ internal static class UnknownMembers
         private void RequireNull(string key, JsonElement value)
         {
             if (value.ValueKind is not (JsonValueKind.Null or JsonValueKind.Undefined))
-                throw new JsonException($"{owner.Name} has no member {key}. A new member needs a new feature level, see "
-                    + "GetFeatureLevel; a removed one must stay declared, with [JsonIgnore]");
+                throw new JsonException($"{owner.Name} has no member {key}. A new member must be nullable, and null below its feature "
+                    + "level; for a command, see GetFeatureLevel. A removed one must stay declared, with [JsonIgnore]");
         }
     }
 }

@@ -22,7 +22,7 @@ public sealed class JsonContractCheckTests
     [InlineData(typeof(OrderedDictionary<(int, int), int>), "x has keys of type")]
     [InlineData(typeof(IReadOnlyDictionary<Money, int>), "x[].Key.Cents is set by")]
     [InlineData(typeof(Either<int, Validation<Money, int>>), "((x as Right) as Fail).Cents is set by")]
-    [InlineData(typeof(object), "x is an object")]
+    [InlineData(typeof(object), "x is declared as object")]
     [InlineData(typeof(Type), "x is code")]
     [InlineData(typeof(IReadOnlyList<PublicField>), "x[].Count is a field")]
     [InlineData(typeof(ImmutableSortedDictionary<string, PublicField>), "x[].Count is a field")]
