@@ -36,7 +36,7 @@ internal sealed record Outcomes(
     public static Outcomes Create(int number)
     {
         var cell = new Cell(number, Colour.Green);
-        var errors = Error.New(409, "sold") + Error.New(new FormatException("outer", new TimeoutException("inner")));
+        var errors = Error.Many(Error.New(409, "sold"), Error.New(new FormatException("outer", new TimeoutException("inner"))));
         var byCell = ImmutableDictionary<Cell, long>.Empty.Add(cell, number);
         return int.IsEvenInteger(number)
             ? new(cell, new Overdrawn(number), Colour.Green, errors, byCell)
