@@ -34,7 +34,7 @@ internal sealed record Book(
     }
 }
 
-/// <summary>Returns the new order; null if it exists. The client chooses the id, so it can repeat the command at any replica.</summary>
+/// <summary>Returns the new order; null if the id is in use. The client chooses the id, so it can repeat the command anywhere.</summary>
 [RaftCommand("place")]
 internal sealed record Place(Guid Id, string Item, TimeSpan PayWithin, string Email = Place.DefaultEmail) : ICommand<Book, Order?>
 {
@@ -50,7 +50,7 @@ internal sealed record Place(Guid Id, string Item, TimeSpan PayWithin, string Em
 }
 
 /// <param name="Order">After the payment; null if there is no such order.</param>
-/// <param name="HasChanged">False if it was paid or expired before.</param>
+/// <param name="HasChanged">False if the order is unknown, or was already paid or expired.</param>
 internal sealed record Payment(Order? Order, bool HasChanged);
 
 [RaftCommand("pay")]
@@ -68,7 +68,7 @@ internal sealed record Pay(Guid Id) : ICommand<Book, Payment>
     }
 }
 
-/// <summary>The command of the timer. Returns the expired order; null if it was not due.</summary>
+/// <summary>The command of the timer. Returns the expired order; null unless it was unpaid and due.</summary>
 [RaftCommand("expire")]
 internal sealed record Expire(Guid Id) : ICommand<Book, Order?>
 {
