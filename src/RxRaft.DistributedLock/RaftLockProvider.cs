@@ -1,5 +1,4 @@
 using System.Reactive.Concurrency;
-using System.Reactive.Linq;
 using Medallion.Threading;
 using Microsoft.Extensions.Logging.Abstractions;
 using RxRaft.Hosting;
@@ -70,7 +69,7 @@ public sealed class RaftLockProvider
         IRaftClient<LockTable, LockCommand, LockResult> cluster, LeaseKeeper keeper, LockMetrics metrics, IScheduler timers,
         Func<ValueTask> disposeResources)
     {
-        var grants = cluster.Observe(LockStateMachine.Grants, keeper.Holder).Select(value => value.Result);
+        var grants = cluster.Observe(LockStateMachine.Grants, keeper.Holder);
         return new(new(new(cluster.ProposeAsync, ReadAsync, grants), keeper, timers, metrics), disposeResources);
 
         Task ReadAsync(CancellationToken cancellationToken) => cluster.ReadAsync(LockStateMachine.Grants, keeper.Holder, cancellationToken);

@@ -20,6 +20,12 @@ public interface IRaftClient<TState> : IRaftClient<TState, ICommand<TState>, Raf
     Task<TResult> ProposeAsync<TResult>(
         ICommand<TState, TResult> command, string idempotencyKey, CancellationToken cancellationToken = default);
 
+    /// <inheritdoc cref="IRaftClient{S, C, R}.Propose(C)"/>
+    IObservable<TResult> Propose<TResult>(ICommand<TState, TResult> command);
+
+    /// <inheritdoc cref="IRaftClient{S, C, R}.Propose(C, string)"/>
+    IObservable<TResult> Propose<TResult>(ICommand<TState, TResult> command, string idempotencyKey);
+
     /// <inheritdoc cref="IRaftClient{S, C, R}.ProposeInOrder"/>
     IAsyncEnumerable<TResult> ProposeInOrder<TResult>(IAsyncEnumerable<ICommand<TState, TResult>> commands);
 

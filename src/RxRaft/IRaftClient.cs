@@ -16,7 +16,8 @@ namespace RxRaft;
 public interface IRaftClient<TState, TCommand, TResult>
 {
     /// <summary>Observes the latest state, with the rules of <see cref="Observe"/>. An equal state may be repeated.</summary>
-    IObservable<(LogIndex Index, TState State)> States { get; }
+    /// <remarks>It is always the same object, so its <c>WaitUntilCurrentAsync</c> waits for all its subscribers.</remarks>
+    IRaftObservable<TState> States { get; }
 
     /// <summary>Proposes a command and returns its result. Retries if necessary, and never applies the command twice.</summary>
     /// <param name="command">The command for the state machine.</param>
@@ -48,6 +49,28 @@ public interface IRaftClient<TState, TCommand, TResult>
     /// <exception cref="ArgumentException">The key is null or empty, or contains half a surrogate pair.</exception>
     /// <inheritdoc cref="ProposeAsync(TCommand, CancellationToken)" path="/*[not(self::param)]"/>
     Task<TResult> ProposeAsync(TCommand command, string idempotencyKey, CancellationToken cancellationToken = default);
+
+    /// <summary>Returns an observable that stands for one command. It is applied at most once, however often you subscribe.</summary>
+    /// <param name="command">The command for the state machine. The first subscription proposes it.</param>
+    /// <returns>
+    /// The result and then the completion, also for each later subscriber, on an observer thread or in virtual time. It fails with the
+    /// exceptions of <c>ProposeAsync</c>.
+    /// </returns>
+    /// <exception cref="ArgumentNullException">The command is null.</exception>
+    /// <remarks>
+    /// §6.3. <c>Timeout</c> and <c>Retry</c> are safe. A new subscription joins the running request, or makes a new one if the last has
+    /// certainly had no effect. Unsubscribing does not withdraw the command. If it may have been applied, the request goes on until a whole
+    /// <c>RequestTimeout</c> has passed without a subscriber, or the cluster has dropped the session. If there is no answer by then, each
+    /// later subscription fails with <see cref="RequestFailure.Unknown"/>. So limit the retries. Repeated errors come 250 ms apart.
+    /// </remarks>
+    IObservable<TResult> Propose(TCommand command);
+
+    /// <summary>Returns an observable for a command that is applied once, even if another process repeats it with the same key.</summary>
+    /// <param name="command">The command for the state machine. It is ignored if the key is known.</param>
+    /// <param name="idempotencyKey">See <see cref="ProposeAsync(TCommand, string, CancellationToken)"/>.</param>
+    /// <exception cref="ArgumentException">The key is null or empty, or contains half a surrogate pair.</exception>
+    /// <inheritdoc cref="Propose(TCommand)" path="/*[not(self::param)]"/>
+    IObservable<TResult> Propose(TCommand command, string idempotencyKey);
 
     /// <summary>
     /// Proposes commands without waiting for each result. They are applied in the order given, each once, through retries, overload,
@@ -92,31 +115,36 @@ public interface IRaftClient<TState, TCommand, TResult>
     /// <exception cref="ObjectDisposedException">The node or client has stopped.</exception>
     Task ForgetStreamAsync(string name, CancellationToken cancellationToken = default);
 
-    /// <summary>Runs a query linearizably: the state includes all commands that completed before the call, in any process.</summary>
-    /// <param name="query">A query that the nodes offer.</param>
-    /// <param name="argument">Its argument.</param>
+    /// <summary>Runs queries linearizably: on one state, with all commands that completed before the call, in any process.</summary>
+    /// <param name="view">A query without an argument, or any other view. The nodes must offer its queries.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <exception cref="RaftRequestException">The read has timed out, or the query is unknown, failed or too large.</exception>
     /// <exception cref="ArgumentException">The argument cannot be serialized.</exception>
     /// <exception cref="ObjectDisposedException">The node or client has stopped.</exception>
     /// <remarks>§6.4. Adds no entry to the log.</remarks>
-    Task<T> ReadAsync<TArgument, T>(
-        RaftQuery<TState, TArgument, T> query, TArgument argument, CancellationToken cancellationToken = default);
+    Task<T> ReadAsync<T>(IRaftView<TState, T> view, CancellationToken cancellationToken = default);
+
+    /// <summary>Returns an observable that makes one linearizable read for each subscription, as <see cref="ReadAsync"/> does.</summary>
+    /// <returns>
+    /// The value and then the completion, on an observer thread or in virtual time. It fails with the exceptions of <c>ReadAsync</c>.
+    /// Repeated errors come 250 ms apart. Unsubscribing ends the read.
+    /// </returns>
+    /// <exception cref="ArgumentException">An argument cannot be serialized.</exception>
+    IObservable<T> Read<T>(IRaftView<TState, T> view);
 
     /// <summary>Reads the whole state linearizably. For a state that is larger than a frame, a remote client needs a query.</summary>
     /// <exception cref="RaftRequestException">The read has timed out, or the state is too large.</exception>
     /// <exception cref="ObjectDisposedException">The node or client has stopped.</exception>
     Task<TState> ReadStateAsync(CancellationToken cancellationToken = default);
 
-    /// <summary>Runs a query on the state of one node, also without a quorum. <b>That state may be arbitrarily old.</b></summary>
+    /// <summary>Runs queries on the state of one node, also without a quorum. <b>That state may be arbitrarily old.</b></summary>
     /// <returns>The index of the last entry in that state, and the result. A higher index means a newer state.</returns>
     /// <exception cref="RaftRequestException">No node has answered in time, or the query is unknown, failed or too large.</exception>
     /// <exception cref="ArgumentException">The argument cannot be serialized.</exception>
     /// <exception cref="ObjectDisposedException">The node or client has stopped.</exception>
-    Task<(LogIndex Index, T Result)> ReadStaleAsync<TArgument, T>(
-        RaftQuery<TState, TArgument, T> query, TArgument argument, CancellationToken cancellationToken = default);
+    Task<(LogIndex Index, T Result)> ReadStaleAsync<T>(IRaftView<TState, T> view, CancellationToken cancellationToken = default);
 
-    /// <summary>Observes the latest result of a query: its current value, and then changes, each with the index of its state.</summary>
+    /// <summary>Observes the latest result of queries: the current value, and then changes. Each value comes from one state.</summary>
     /// <returns>
     /// A cold observable. It fails with a <see cref="RaftRequestException"/> if the query is rejected or a value cannot be read. It
     /// completes when the node or client is disposed, and fails with the reason when the node in this process halts.
@@ -127,9 +155,10 @@ public interface IRaftClient<TState, TCommand, TResult>
     /// restarts, unless the cluster is restored. Of changes in quick succession only the last may arrive. Without a leader nothing arrives,
     /// so silence does not prove that a value is still current. Observers run outside the node, one value at a time, and may block. One
     /// that throws is unsubscribed. The node runs the query after each change of the state, once for all observers of the same argument,
-    /// unless <c>ChangedBy</c> excludes that change. A node accepts up to <see cref="Limits.MaxObservers"/> observers.
+    /// unless <c>ChangedBy</c> excludes that change. A node accepts up to <see cref="Limits.MaxObservers"/> observers, and a view counts
+    /// once for each of its results. Repeated errors come 250 ms apart, so <c>Retry</c> needs no backoff of its own.
     /// </remarks>
-    IObservable<(LogIndex Index, T Result)> Observe<TArgument, T>(RaftQuery<TState, TArgument, T> query, TArgument argument);
+    IRaftObservable<T> Observe<T>(IRaftView<TState, T> view);
 
     /// <summary>Observes the feed: the state, and then every applied command with its result, in order, once and without a gap.</summary>
     /// <param name="after">The position of the last item that the subscriber has processed. With null it begins with a reset.</param>

@@ -16,6 +16,7 @@ public class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<TState,
     private readonly CommandStreams<TCommand, TResult> streams;
     private readonly Subject<(LogIndex Index, TState State)> states = new();
     private readonly LocalQueries<TState, TCommand, TResult> localQueries;
+    private readonly RequestObservables observables;
     private readonly KeyLimit keyLimit;
 
     internal RaftNode(NodeStateMachines machines, string part, IStateMachine<TState, TCommand, TResult> stateMachine)
@@ -33,7 +34,8 @@ public class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<TState,
         Feed = new(stateMachine, runtime.View, runtime.Clients.Internal, runtime.Threads.Timers, runtime.Threads.Observers);
         runtime.Observers.EndWithNode(Feed.OnStopped);
         LiveQueries = StartLiveQueries();
-        localQueries = new(Queries, LiveQueries, runtime.Clients.Internal, runtime.Threads.Observers);
+        observables = new(runtime.Clients, runtime.Threads.Observers, runtime.Options.RequestTimeout, runtime.Observers.ReportFailure);
+        localQueries = new(Queries, LiveQueries, runtime.Clients.Internal, runtime.Threads.Observers, observables);
         var sampled = AddChecks(stateMachine, runtime);
         var settings = runtime.Options.Protocol;
         Applier = new(
@@ -52,7 +54,8 @@ public class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<TState,
     }
 
     /// <inheritdoc/>
-    public IObservable<(LogIndex Index, TState State)> States => Runtime.Observers.Guard(localQueries.ObserveStates());
+    public IRaftObservable<TState> States =>
+        LazyInitializer.EnsureInitialized(ref field, () => localQueries.ObserveStates(StateMachine.StateSerializer));
 
     bool IStreamContext.CanBlock => Runtime.Threads.Observers.IsConcurrent;
 
@@ -125,7 +128,7 @@ public class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<TState,
     /// </para>
     /// </remarks>
     public Task<TResult> ProposeAsync(TCommand command, CancellationToken cancellationToken = default) =>
-        Propose(command, key: null, CommandProposer<TCommand, TResult>.WholeResult, cancellationToken);
+        StartProposal(command, key: null, CommandProposer<TCommand, TResult>.WholeResult, onTimeout: null, cancellationToken);
 
     /// <summary>Proposes a command that is applied once, even if its client repeats the request at another node.</summary>
     /// <param name="command">The command for the state machine. It is ignored if the key is known.</param>
@@ -141,7 +144,18 @@ public class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<TState,
     public Task<TResult> ProposeAsync(TCommand command, string idempotencyKey, CancellationToken cancellationToken = default)
     {
         CommandKey.ThrowIfInvalid(idempotencyKey);
-        return Propose(command, idempotencyKey, CommandProposer<TCommand, TResult>.WholeResult, cancellationToken);
+        return StartProposal(command, idempotencyKey, CommandProposer<TCommand, TResult>.WholeResult, onTimeout: null, cancellationToken);
+    }
+
+    /// <inheritdoc/>
+    public IObservable<TResult> Propose(TCommand command) =>
+        CreateProposal(command, key: null, CommandProposer<TCommand, TResult>.WholeResult);
+
+    /// <inheritdoc/>
+    public IObservable<TResult> Propose(TCommand command, string idempotencyKey)
+    {
+        CommandKey.ThrowIfInvalid(idempotencyKey);
+        return CreateProposal(command, idempotencyKey, CommandProposer<TCommand, TResult>.WholeResult);
     }
 
     /// <summary>Proposes a command once, without retries, and returns the outcome of this attempt.</summary>
@@ -186,25 +200,25 @@ public class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<TState,
     }
 
     /// <inheritdoc/>
-    public Task<T> ReadAsync<TArgument, T>(
-        RaftQuery<TState, TArgument, T> query, TArgument argument, CancellationToken cancellationToken = default)
-    {
-        return DropIndexAsync(localQueries.ReadAsync(query, argument, () => ReadAsync(_ => LatestState, cancellationToken)));
+    public Task<T> ReadAsync<T>(IRaftView<TState, T> view, CancellationToken cancellationToken = default) =>
+        ReadAsync(Prepare(view), cancellationToken);
 
-        static async Task<T> DropIndexAsync(Task<(LogIndex Index, T Result)> read) => (await read.ContinueInline()).Result;
+    /// <inheritdoc/>
+    public IObservable<T> Read<T>(IRaftView<TState, T> view)
+    {
+        var prepared = Prepare(view);
+        return observables.Request(token => ReadAsync(prepared, token), key: prepared, nameof(Read));
     }
 
     /// <inheritdoc/>
     public Task<TState> ReadStateAsync(CancellationToken cancellationToken = default) => ReadAsync(state => state, cancellationToken);
 
     /// <inheritdoc/>
-    public Task<(LogIndex Index, T Result)> ReadStaleAsync<TArgument, T>(
-        RaftQuery<TState, TArgument, T> query, TArgument argument, CancellationToken cancellationToken = default) =>
-        localQueries.ReadAsync(query, argument, () => Runtime.Clients.Repeat(_ => Task.FromResult(TryReadStale()), cancellationToken));
+    public Task<(LogIndex Index, T Result)> ReadStaleAsync<T>(IRaftView<TState, T> view, CancellationToken cancellationToken = default) =>
+        localQueries.ReadAsync(Prepare(view), () => Runtime.Clients.Repeat(_ => Task.FromResult(TryReadStale()), cancellationToken));
 
     /// <inheritdoc/>
-    public IObservable<(LogIndex Index, T Result)> Observe<TArgument, T>(RaftQuery<TState, TArgument, T> query, TArgument argument) =>
-        Runtime.Observers.Guard(localQueries.Observe(query, argument));
+    public IRaftObservable<T> Observe<T>(IRaftView<TState, T> view) => localQueries.Observe(Prepare(view));
 
     /// <summary>Returns the latest state of this node at once, also without a quorum. <b>It may be arbitrarily old.</b></summary>
     /// <returns>The state, and the index of the entry applied last. Of two states from any nodes, the higher index is the newer.</returns>
@@ -243,7 +257,7 @@ public class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<TState,
     /// If it falls behind by more than <see cref="Limits.MaxFeedCommands"/> or <see cref="Limits.MaxFeedBytes"/>, it gets a reset.
     /// </remarks>
     public IObservable<FeedItem<TState, TCommand, TResult>> ObserveChanges(FeedPosition? after = null, bool allowReset = true) =>
-        Runtime.Observers.Guard(LocalSubscription<TState, TCommand, TResult>.Observe(Feed, after, allowReset, bindFilter: null));
+        ProtectFeed(key: this, LocalSubscription<TState, TCommand, TResult>.Observe(Feed, after, allowReset, bindFilter: null));
 
     /// <inheritdoc/>
     /// <remarks>The subscription begins with the first <c>MoveNextAsync</c>. The loop runs outside the node, and may block.</remarks>
@@ -255,7 +269,8 @@ public class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<TState,
     public IObservable<FeedItem<TState, TCommand, TResult>> ObserveChanges<TArgument>(
         FeedFilter<TState, TCommand, TResult, TArgument> filter, TArgument argument, FeedPosition? after = null,
         bool allowReset = true) =>
-        Runtime.Observers.Guard(
+        ProtectFeed(
+            key: filter,
             LocalSubscription<TState, TCommand, TResult>.Observe(Feed, after, allowReset, localQueries.Prepare(filter, argument)));
 
     /// <inheritdoc/>
@@ -286,7 +301,7 @@ public class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<TState,
     /// <summary>Proposes a command of RxRaft itself: see <see cref="ClientRequests.Internal"/>.</summary>
     /// <remarks>It has no metrics and traces, because those would need the thread pool for its result.</remarks>
     internal Task<TResult> ProposeInternalAsync(TCommand command, CancellationToken cancellationToken) =>
-        internalClient.Propose(command, null, CommandProposer<TCommand, TResult>.WholeResult, cancellationToken);
+        internalClient.Propose(command, null, CommandProposer<TCommand, TResult>.WholeResult, onTimeout: null, cancellationToken);
 
     /// <summary>Returns the state machine with the checks of a real node. A simulation has its own.</summary>
     private static IStateMachine<TState, TCommand, TResult> AddChecks(IStateMachine<TState, TCommand, TResult> machine, NodeRuntime runtime)
@@ -301,20 +316,31 @@ public class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<TState,
     private LiveQueries<TState, TCommand, TResult> StartLiveQueries()
     {
         var (options, threads) = (Runtime.Options, Runtime.Threads.Observers.CreateFairShare());
+        var drawCost = options.Simulation.DrawQueryCost;
         var services = new LiveQueryServices<TState, TCommand, TResult>(
-            Feed, StateMachine.CommandSerializer, Queries, Now, Runtime.Threads.Timers,
-            CreateScheduler: () => threads.IsConcurrent ? new PacedScheduler(threads, ObserverThreads.Instance.Timer, Now) : threads,
-            ChecksEachState: options.IsDeterminismChecked || options.Simulation.ReportWrongKeys is not null,
+            Feed, StateMachine.CommandSerializer, Queries, Now, Runtime.Threads.Timers, CreateScheduler,
+            ChecksEachState: drawCost is null && (options.IsDeterminismChecked || options.Simulation.ReportWrongKeys is not null),
             options.Simulation.ReportWrongKeys ?? options.Host?.LogWrongKeys ?? WriteToStandardError);
         var live = new LiveQueries<TState, TCommand, TResult>(services, options.Protocol.Limits.MaxObservers);
         Feed.Advanced += live.Wake;
         Runtime.Observers.EndWithNode(live.End);
         return live;
 
+        ObserverScheduler CreateScheduler() => threads.IsConcurrent || drawCost is not null
+            ? new PacedScheduler(threads, Now) { SimulatedCost = drawCost?.Invoke() ?? TimeSpan.Zero }
+            : threads;
+
         MonotonicTime Now() => Runtime.View.Now;
 
         void WriteToStandardError(string problem, Exception? failure) => Console.Error.WriteLine($"RxRaft at {Id}: {problem} {failure}");
     }
+
+    private PreparedView<TState, T> Prepare<T>(IRaftView<TState, T> view) => new(view, Queries.Serializers);
+
+    private async Task<T> ReadAsync<T>(PreparedView<TState, T> view, CancellationToken cancellationToken) =>
+        (await localQueries.ReadAsync(view, () => ReadAsync(_ => LatestState, cancellationToken)).ContinueInline()).Result;
+
+    private IObservable<T> ProtectFeed<T>(object key, IObservable<T> feed) => observables.Protect(feed, key, nameof(ObserveChanges));
 
     private RequestOutcome<(LogIndex Index, TState State)> TryReadStale() => LatestState is { Index.Value: > 0 } latest
         ? new RequestOutcome<(LogIndex, TState)>.Applied(latest)
@@ -327,20 +353,27 @@ public class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<TState,
             _ = Telemetry.MeasureAttempt(command, static attempt => attempt.ObserveAttempt());
     }
 
-    private protected Task<T> Propose<T>(
-        TCommand command, string? key, Func<Type, TResult, T> select, CancellationToken cancellationToken)
+    private protected IObservable<T> CreateProposal<T>(TCommand command, string? key, Func<Type, TResult, T> select)
+    {
+        ArgumentNullException.ThrowIfNull(command);
+        return observables.Propose(onTimeout => StartProposal(command, key, select, onTimeout, CancellationToken.None));
+    }
+
+    private protected Task<T> StartProposal<T>(
+        TCommand command, string? key, Func<Type, TResult, T> select, TimeoutHandler? onTimeout, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(command);
         var sample = Telemetry?.ProposalLatency?.Start();
         var result = Telemetry is { MeasuresProposals: true } telemetry
-            ? ProposeWithTelemetry(telemetry, command, key, select, cancellationToken)
-            : client.Propose(command, key, select, cancellationToken);
+            ? ProposeWithTelemetry(telemetry, command, key, select, onTimeout, cancellationToken)
+            : client.Propose(command, key, select, onTimeout, cancellationToken);
         sample?.StopAfter(result);
         return result;
     }
 
     // A separate method, so that calls without telemetry allocate no closure.
     private Task<T> ProposeWithTelemetry<T>(
-        INodeTelemetry telemetry, TCommand command, string? key, Func<Type, TResult, T> select, CancellationToken cancellationToken) =>
-        telemetry.MeasureProposal(() => client.Propose(command, key, select, cancellationToken));
+        INodeTelemetry telemetry, TCommand command, string? key, Func<Type, TResult, T> select, TimeoutHandler? onTimeout,
+        CancellationToken cancellationToken) =>
+        telemetry.MeasureProposal(() => client.Propose(command, key, select, onTimeout, cancellationToken));
 }

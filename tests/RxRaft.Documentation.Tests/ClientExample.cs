@@ -37,7 +37,7 @@ public sealed class ClientExample
         long balance = await client.ProposeAsync(new Deposit("ada", 100));      // applied exactly once
         long current = await client.ReadAsync(balanceOf, "ada");                // linearizable
         var stale    = await client.ReadStaleAsync(balanceOf, "ada");           // needs no quorum; may be old
-        using var changes = client.Observe(balanceOf, "ada").Subscribe(change => Console.WriteLine(change.Result));
+        using var changes = client.Observe(balanceOf, "ada").Subscribe(balance => Console.WriteLine(balance));
         // end
 
         Assert.Equal((100, 100, 100), (balance, current, stale.Result));

@@ -23,7 +23,7 @@ public sealed class ManyObserversExample
         // end
 
         // example
-        using var subscription = node.Observe(balanceOf, "ada").Subscribe(balance => Console.WriteLine(balance.Result));
+        using var subscription = node.Observe(balanceOf, "ada").Subscribe(balance => Console.WriteLine(balance));
         // end
 
         var value = node.Observe(balanceOf, "ada").Skip(1).FirstAsync().ToTask();
@@ -31,6 +31,6 @@ public sealed class ManyObserversExample
         cluster.Await(node.ProposeAsync(new("bob", 1)));
         cluster.Await(node.ProposeAsync(new("ada", 7)));
 
-        Assert.Equal(7, cluster.Await(value).Result);
+        Assert.Equal(7, cluster.Await(value));
     }
 }

@@ -80,7 +80,7 @@ public sealed class TypedCommandTests : IDisposable
         var house = Connect<House>(isRemote);
         var (items, values) = (new List<HouseItem.Applied>(), new List<bool>());
         using var feed = house.ObserveChanges().OfType<HouseItem.Applied>().Subscribe(items.Add);
-        using var observer = house.Observe(IsListed, new(1)).Subscribe(latest => values.Add(latest.Result));
+        using var observer = house.Observe(IsListed, new(1)).Subscribe(values.Add);
         cluster.RunFor(TimeSpan.FromSeconds(1));
 
         _ = house.ProposeAsync(Listing);

@@ -75,7 +75,7 @@ public sealed class DefaultLimitTests : IDisposable
         var (node, current) = (Leader, 0);
         var sum = new RaftQuery<int, int, int>("sum", (state, argument) => state + argument);
         foreach (var argument in Enumerable.Range(0, 200_001))
-            node.Observe(sum, argument).Subscribe(value => current += value.Result - argument, errors.Add);
+            node.Observe(sum, argument).Subscribe(value => current += value - argument, errors.Add);
 
         cluster.Await(node.ProposeAsync(1));
         cluster.RunFor(Second);

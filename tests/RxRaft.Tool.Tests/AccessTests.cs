@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using System.Collections.Immutable;
 using System.Linq;
 using System.Net;
 using System.Net.Http;
@@ -70,9 +71,11 @@ public sealed class AccessTests : IAsyncLifetime
         await StartNodeAsync(Secured);
         await using var guest = RaftClient.Connect(GetOptions("guest"), new Flags());
         var locks = (await StartClientAsync("guest", raft => raft.AddLocks())).GetRequiredService<RaftLockProvider>();
+        var view = new RaftQuery<ImmutableDictionary<string, bool>, int, int>("any", (_, number) => number).ForEach(1, 2);
 
         await AssertRefusedAsync("'guest' may not read 'main'", guest.ReadStateAsync());
         await AssertRefusedAsync("may not read", Task.Run(async () => await guest.States.FirstAsync()));
+        await AssertRefusedAsync("may not read", Task.Run(async () => await guest.Observe(view).FirstAsync()));
         await AssertRefusedAsync("may not read", Task.Run(async () => await guest.ObserveChanges().FirstAsync()));
         await AssertRefusedAsync("may not change 'locks'", locks.CreateLock("a").AcquireAsync().AsTask());
     }

@@ -24,7 +24,7 @@ public sealed class RaftSettings
 
     /// <summary>All settings of the cluster, now and after changes, with the rules of <c>IRaftClient.Observe</c>.</summary>
     public IObservable<IReadOnlyDictionary<string, string>> Values =>
-        client.Observe(SettingsPart.Values).Select(latest => latest.Result.Values);
+        client.Observe(SettingsPart.Values).Select(latest => latest.Values);
 
     /// <summary>Reads all settings of the cluster linearizably, sorted by key. Other sources of the configuration are left out.</summary>
     /// <exception cref="RaftRequestException">The read has timed out, or was rejected.</exception>

@@ -70,7 +70,7 @@ internal sealed class SettingsLoader(
 
         subscription.Disposable = client.States
             .RetryRequests(process.LeaseScheduler, failure => obstacle = failure.Message)
-            .Do(next => OnState(next.State))
+            .Do(OnState)
             .Subscribe(_ => { }, loadedRevision.OnError, loadedRevision.OnCompleted);
 
         using var warnings = process.Time.CreateTimer(_ => logger.SettingsAwaited(obstacle), null, WarningInterval, WarningInterval);

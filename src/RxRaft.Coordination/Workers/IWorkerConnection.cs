@@ -1,5 +1,4 @@
 using System.Reactive.Concurrency;
-using System.Reactive.Linq;
 
 namespace RxRaft.Hosting;
 
@@ -18,5 +17,5 @@ internal sealed class WorkerConnection(IRaftClient<WorkerTable, WorkerCommand, W
         PartClient.Request(() => client.ProposeInternalAsync(command), results);
 
     public IObservable<T> Observe<TArgument, T>(RaftQuery<WorkerTable, TArgument, T> query, TArgument argument) =>
-        client.Observe(query, argument).Select(value => value.Result);
+        client.Observe(query, argument);
 }

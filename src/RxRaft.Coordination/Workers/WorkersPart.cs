@@ -9,7 +9,7 @@ internal static class WorkersPart
 {
     public static readonly RaftQuery<WorkerTable, LeaseId, ProcessView> Assignments =
         new RaftQuery<WorkerTable, LeaseId, ProcessView>("assignments", ProcessView.Of)
-            .ChangedBy(FindChangedProcesses, keyOf: lease => lease.Holder)
+            .ChangedBy(FindChangedLeases)
             .ChangedBy((WorkerCommand.ForLeases leases) => leases.Command is LeaseCommand.Revoke(var lease) ? [lease] : []);
 
     public static readonly RaftQuery<WorkerTable, string, GroupMember[]> Members =
@@ -38,9 +38,17 @@ internal static class WorkersPart
 
     private static IEnumerable<string> FindChangedJobs(WorkerTable before, WorkerTable after) => FindChangedKeys(before.Jobs, after.Jobs);
 
-    private static IEnumerable<Guid> FindChangedProcesses(WorkerTable before, WorkerTable after) =>
-        FindChangedKeys(before.Processes, after.Processes)
-            .Where(holder => before.Processes.GetValueOrDefault(holder)?.Token != after.Processes.GetValueOrDefault(holder)?.Token);
+    private static IEnumerable<LeaseId> FindChangedLeases(WorkerTable before, WorkerTable after)
+    {
+        foreach (var holder in FindChangedKeys(before.Processes, after.Processes))
+        {
+            var (old, current) = (before.Processes.GetValueOrDefault(holder), after.Processes.GetValueOrDefault(holder));
+            if (old?.Token == current?.Token) continue;
+
+            if (old is not null) yield return old.Lease;
+            if (current is not null && current.Lease != old?.Lease) yield return current.Lease;
+        }
+    }
 
     /// <summary>Returns the keys that were added, removed, or given another object. It walks through both in their order.</summary>
     private static IEnumerable<TKey> FindChangedKeys<TKey, TValue>(

@@ -107,6 +107,7 @@ public sealed record Limits
     /// The maximum number of subscriptions to <c>Observe</c> and <c>States</c> at a node, local and remote ones together. Each part is
     /// counted separately. When it is reached, each client name and the node's own process may still have a tenth of it. Further ones are
     /// rejected with <see cref="RejectionCause.TooManySubscribers"/>. Each KiB of a remote request counts as one more observer.
+    /// A view counts as one observer for each of its results.
     /// Default: 200,000.
     /// </summary>
     public int MaxObservers { get; init; } = 200_000;

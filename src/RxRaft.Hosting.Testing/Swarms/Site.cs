@@ -19,7 +19,7 @@ internal sealed class Site : IDisposable
             {
                 WorkObserver = Work,
             },
-            CustomizeNode = StartTermsAtWallClock,
+            CustomizeNode = node => swarm.Definition.CustomizeNode(StartTermsAtWallClock(node)),
             Storage = StorageFaults.None with { CanFillUp = true },
             MaxClockDrift = ProtocolOptions.Default.ClockDriftBound,
         };

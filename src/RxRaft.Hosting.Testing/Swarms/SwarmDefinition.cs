@@ -6,6 +6,9 @@ namespace RxRaft.Testing;
 /// <summary>What a test has told its <see cref="Swarm"/>. It refers to fakes, so it serves for one run.</summary>
 internal sealed class SwarmDefinition : IDisposable
 {
+    /// <summary>Sets what only the tests of RxRaft itself can change.</summary>
+    public Func<RaftNodeOptions, RaftNodeOptions> CustomizeNode { get; set; } = node => node;
+
     public ProcessGroup? Nodes { get; set; }
 
     public List<ProcessGroup> Clients { get; } = [];

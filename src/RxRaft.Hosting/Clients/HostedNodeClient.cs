@@ -14,7 +14,7 @@ internal class HostedNodeClient<TState, TCommand, TResult>(
     RaftHost host, RaftOptions options, RaftPart<TState, TCommand, TResult>? part)
     : IRaftClient<TState, TCommand, TResult>, IStreamContext
 {
-    public IObservable<(LogIndex Index, TState State)> States => Defer(node => node.States);
+    public IRaftObservable<TState> States => LazyInitializer.EnsureInitialized(ref field, () => DeferValues(node => node.States));
 
     /// <remarks>Before the start, the source may run on the thread that is to start the node.</remarks>
     public bool CanBlock => StartedNode is IStreamContext { CanBlock: true };
@@ -38,6 +38,11 @@ internal class HostedNodeClient<TState, TCommand, TResult>(
     public Task<TResult> ProposeAsync(TCommand command, string idempotencyKey, CancellationToken cancellationToken = default) =>
         Run(node => node.ProposeAsync(command, idempotencyKey, cancellationToken), cancellationToken);
 
+    public IObservable<TResult> Propose(TCommand command) => DeferRequest(node => node.Propose(command));
+
+    public IObservable<TResult> Propose(TCommand command, string idempotencyKey) =>
+        DeferRequest(node => node.Propose(command, idempotencyKey));
+
     /// <inheritdoc cref="RaftNode{TState, TCommand, TResult}.ProposeInternalAsync"/>
     public Task<TResult> ProposeInternalAsync(TCommand command, CancellationToken cancellationToken) =>
         Run(node => ((RaftNode<TState, TCommand, TResult>)node).ProposeInternalAsync(command, cancellationToken), cancellationToken);
@@ -54,19 +59,18 @@ internal class HostedNodeClient<TState, TCommand, TResult>(
         await node.ForgetStreamAsync(name, cancellationToken).ContinueInline();
     }
 
-    public Task<T> ReadAsync<TArgument, T>(
-        RaftQuery<TState, TArgument, T> query, TArgument argument, CancellationToken cancellationToken = default) =>
-        Run(node => node.ReadAsync(query, argument, cancellationToken), cancellationToken);
+    public Task<T> ReadAsync<T>(IRaftView<TState, T> view, CancellationToken cancellationToken = default) =>
+        Run(node => node.ReadAsync(view, cancellationToken), cancellationToken);
+
+    public IObservable<T> Read<T>(IRaftView<TState, T> view) => DeferRequest(node => node.Read(view));
 
     public Task<TState> ReadStateAsync(CancellationToken cancellationToken = default) =>
         Run(node => node.ReadStateAsync(cancellationToken), cancellationToken);
 
-    public Task<(LogIndex Index, T Result)> ReadStaleAsync<TArgument, T>(
-        RaftQuery<TState, TArgument, T> query, TArgument argument, CancellationToken cancellationToken = default) =>
-        Run(node => node.ReadStaleAsync(query, argument, cancellationToken), cancellationToken);
+    public Task<(LogIndex Index, T Result)> ReadStaleAsync<T>(IRaftView<TState, T> view, CancellationToken cancellationToken = default) =>
+        Run(node => node.ReadStaleAsync(view, cancellationToken), cancellationToken);
 
-    public IObservable<(LogIndex Index, T Result)> Observe<TArgument, T>(RaftQuery<TState, TArgument, T> query, TArgument argument) =>
-        Defer(node => node.Observe(query, argument));
+    public IRaftObservable<T> Observe<T>(IRaftView<TState, T> view) => DeferValues(node => node.Observe(view));
 
     public IObservable<FeedItem<TState, TCommand, TResult>> ObserveChanges(FeedPosition? after = null, bool allowReset = true) =>
         Defer(node => node.ObserveChanges(after, allowReset));
@@ -104,6 +108,36 @@ internal class HostedNodeClient<TState, TCommand, TResult>(
             return await request(node).ContinueInline();
         }
     }
+
+    /// <remarks>All subscriptions use one observable of the node, or each would propose the command again.</remarks>
+    protected IObservable<T> DeferRequest<T>(
+        Func<IRaftClient<TState, TCommand, TResult>, IObservable<T>> create, [CallerMemberName] string name = "")
+    {
+        if (StartedNode is { } started) return create(started);
+
+        IObservable<T>? request = null;
+        var hasFailed = false;
+        return RequestObservables.FromTask(GetRequestAsync).Concat().Guard(failure => ReportFailure(name, failure));
+
+        async Task<IObservable<T>> GetRequestAsync(CancellationToken unsubscribed)
+        {
+            try
+            {
+                var node = StartedNode ?? await WaitForNodeAsync(unsubscribed).ContinueInline();
+                return LazyInitializer.EnsureInitialized(ref request, () => create(node));
+            }
+            catch (Exception) when (!unsubscribed.IsCancellationRequested)
+            {
+                if (hasFailed) await Task.Delay(ErrorBackoff.Interval, host.Time, unsubscribed).ContinueInline();
+                hasFailed = true;
+                throw;
+            }
+        }
+    }
+
+    private IRaftObservable<T> DeferValues<T>(
+        Func<IRaftClient<TState, TCommand, TResult>, IRaftObservable<T>> observe, [CallerMemberName] string name = "") =>
+        StartedNode is { } started ? observe(started) : new DeferredValues<T>(this, observe, name);
 
     private IObservable<T> Defer<T>(
         Func<IRaftClient<TState, TCommand, TResult>, IObservable<T>> observe, [CallerMemberName] string name = "") =>
@@ -173,6 +207,29 @@ internal class HostedNodeClient<TState, TCommand, TResult>(
 
         return StartedNode ?? throw RaftHost.CreateDisposedFailure();
     }
+
+    /// <summary>Stands for one observable of a node that had not started yet.</summary>
+    private sealed class DeferredValues<T>(
+        HostedNodeClient<TState, TCommand, TResult> client, Func<IRaftClient<TState, TCommand, TResult>, IRaftObservable<T>> observe,
+        string name) : IRaftObservable<T>
+    {
+        private IRaftObservable<T>? values;
+
+        public IDisposable Subscribe(IObserver<T> observer) => client.Defer(GetValues, name).Subscribe(observer);
+
+        public IObservable<(LogIndex Index, T Value)> WithIndex() => client.Defer(node => GetValues(node).WithIndex(), name);
+
+        public async Task WaitUntilCurrentAsync(CancellationToken cancellationToken = default)
+        {
+            var node = client.StartedNode ?? await client.WaitForNodeAsync(cancellationToken).ContinueInline();
+            await GetValues(node).WaitUntilCurrentAsync(cancellationToken).ContinueInline();
+        }
+
+        public IObservable<System.Reactive.Unit> WaitUntilCurrent() => client.DeferRequest(node => GetValues(node).WaitUntilCurrent());
+
+        private IRaftObservable<T> GetValues(IRaftClient<TState, TCommand, TResult> node) =>
+            LazyInitializer.EnsureInitialized(ref values, () => observe(node));
+    }
 }
 
 /// <inheritdoc cref="HostedNodeClient{TState, TCommand, TResult}"/>
@@ -186,6 +243,12 @@ internal sealed class HostedNodeClient<TState>(RaftHost host, RaftOptions option
     public Task<TResult> ProposeAsync<TResult>(
         ICommand<TState, TResult> command, string idempotencyKey, CancellationToken cancellationToken = default) =>
         Run(node => ((RaftNode<TState>)node).ProposeAsync(command, idempotencyKey, cancellationToken), cancellationToken);
+
+    public IObservable<TResult> Propose<TResult>(ICommand<TState, TResult> command) =>
+        DeferRequest(node => ((RaftNode<TState>)node).Propose(command));
+
+    public IObservable<TResult> Propose<TResult>(ICommand<TState, TResult> command, string idempotencyKey) =>
+        DeferRequest(node => ((RaftNode<TState>)node).Propose(command, idempotencyKey));
 
     public IAsyncEnumerable<TResult> ProposeInOrder<TResult>(IAsyncEnumerable<ICommand<TState, TResult>> commands) =>
         TypedCommands.Unwrap<TResult>(base.ProposeInOrder(commands));

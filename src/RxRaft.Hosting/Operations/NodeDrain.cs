@@ -22,7 +22,7 @@ internal sealed record NodeDrain(Func<RaftNode, NodeId, TimeProvider, Task> RunA
             if (isDrained(node.LatestState.State, target)) return;
 
             await node.ProposeAsync(createCommand(target), timeout.Token).ConfigureAwait(false);
-            await node.States.Any(latest => isDrained(latest.State, target)).ToTask(timeout.Token).ConfigureAwait(false);
+            await node.States.Any(state => isDrained(state, target)).ToTask(timeout.Token).ConfigureAwait(false);
         }
         catch (Exception)
         {

@@ -13,7 +13,7 @@ internal readonly record struct ChangeKey(object? Value)
         var (key, copy) = (new ChangeKey(value), new ChangeKey(copyOfValue));
         return key == copy && key.GetHashCode() == copy.GetHashCode() ? key : throw new InvalidOperationException(
             $"the type {key.Value?.GetType().Name} cannot be a key, because it has no value equality: "
-            + "use a string, a number, or a tuple or record of those");
+            + "use a string, a number, or a tuple or record of those. To observe several arguments, use query.ForEach(arguments)");
     }
 
     public static IEnumerable<ChangeKey> From<T>(IEnumerable<T> values) => values.Select(value => new ChangeKey(value));

@@ -191,7 +191,11 @@ internal sealed class FeedWindow<TState, TResult>(TState initialState, Limits li
 /// <summary>A state, with the last entry that it contains.</summary>
 /// <param name="Epoch">Counts the snapshots and configurations at this node. Within one epoch, only commands change the state.</param>
 /// <param name="CommandCount">Counts the commands that this state machine has applied at this node.</param>
-internal readonly record struct AppliedState<TState>(LogPosition Entry, TState State, long Epoch, long CommandCount);
+internal readonly record struct AppliedState<TState>(LogPosition Entry, TState State, long Epoch, long CommandCount)
+{
+    /// <summary>Orders the states of one node.</summary>
+    public (long Epoch, ulong Index) Version => (Epoch, Entry.Index.Value);
+}
 
 /// <summary>What follows an entry in a <see cref="FeedWindow{TState, TResult}"/>: commands of one term, or a state.</summary>
 /// <param name="Last">The last entry that the page covers.</param>

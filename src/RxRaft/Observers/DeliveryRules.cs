@@ -12,6 +12,9 @@ internal sealed record DeliveryRules<T>
     /// <summary>Whether a value that still waits is replaced by the next one, also for a fast observer.</summary>
     public Func<T, bool>? IsReplaceable { get; init; }
 
+    /// <summary>Gets a replaced value and the next one, and returns what waits instead of both. By default that is the next one.</summary>
+    public Func<T, T, T> Merge { get; init; } = static (_, next) => next;
+
     /// <summary>Whether a value reports a lost lease. An observer that skips gets the last loss before the latest value.</summary>
     public Predicate<T>? IsLoss { get; init; }
 }

@@ -14,9 +14,8 @@ internal static class EventDelivery
         Deliver(events, threads, new() { SkipsWhenSlow = false });
 
     /// <summary>Moves each observer to other threads. Only the latest value waits, so a slow one does not fill the memory.</summary>
-    /// <param name="isFrequent">See <see cref="DeliveryRules{T}.IsFrequent"/>.</param>
-    public static IObservable<T> DeliverLatestOn<T>(this IObservable<T> values, ObserverScheduler threads, bool isFrequent = false) =>
-        Deliver(values, threads, new() { IsFrequent = isFrequent, SkipsWhenSlow = false, IsReplaceable = _ => true });
+    public static IObservable<T> DeliverLatestOn<T>(this IObservable<T> values, ObserverScheduler threads) =>
+        Deliver(values, threads, new() { SkipsWhenSlow = false, IsReplaceable = _ => true });
 
     private static IObservable<T> Deliver<T>(
         IObservable<T> events, ObserverScheduler threads, DeliveryRules<T> rules) => Observable.Create<T>(observer =>

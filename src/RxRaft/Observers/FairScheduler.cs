@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Reactive.Concurrency;
 using System.Threading;
 
 namespace RxRaft;
@@ -11,6 +12,8 @@ internal sealed class FairScheduler(ObserverScheduler threads) : ObserverSchedul
     private int actionCount;
 
     public override bool IsConcurrent => true;
+
+    public override IScheduler Timer => threads.Timer;
 
     public override void Run(Action action)
     {

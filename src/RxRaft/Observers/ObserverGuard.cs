@@ -32,8 +32,10 @@ internal static class ObserverGuard
     }
 
     private sealed class GuardedObserver<T>(IObserver<T> observer, SingleAssignmentDisposable subscription, Action<Exception> report)
-        : IObserver<T>
+        : IObserver<T>, IObserverWrapper
     {
+        public object Inner => observer;
+
         public void OnNext(T value)
         {
             if (subscription.IsDisposed) return;

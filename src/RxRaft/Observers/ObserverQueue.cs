@@ -56,8 +56,8 @@ internal sealed class ObserverQueue<T> : IObserver<T>, IDisposable
         {
             if (hasEnded) return;
 
-            if (waiting is [.., var last] && rules.IsReplaceable?.Invoke(last) == true) waiting.RemoveAt(waiting.Count - 1);
-            waiting.Add(value);
+            if (waiting is [.., var last] && rules.IsReplaceable?.Invoke(last) == true) waiting[^1] = rules.Merge(last, value);
+            else waiting.Add(value);
             if (IsSlow || (waiting.Count > Capacity && scheduler.IsConcurrent)) SkipToLatest();
             if (!TryPlanBatch()) return;
         }

@@ -1,3 +1,5 @@
+using System.Reactive.Concurrency;
+
 namespace RxRaft;
 
 /// <summary>Runs the observers of users outside the node. Thread-safe.</summary>
@@ -5,6 +7,9 @@ internal abstract class ObserverScheduler
 {
     /// <summary>Whether the node continues while an observer runs. Only then can an observer be slow, and skip values.</summary>
     public abstract bool IsConcurrent { get; }
+
+    /// <summary>A timer that outlives the nodes, so that observers still learn that their node has stopped. For quick actions.</summary>
+    public abstract IScheduler Timer { get; }
 
     /// <summary>A coarse clock in milliseconds, which tells whether an observer is slow.</summary>
     public virtual long TickCount => Environment.TickCount64;

@@ -73,8 +73,7 @@ internal sealed class ObserverThreads : ObserverScheduler
 
     public override ObserverScheduler Handlers => ForHandlers;
 
-    /// <summary>A timer that outlives the nodes, so that observers still learn that their node has stopped.</summary>
-    public IScheduler Timer => timer;
+    public override IScheduler Timer => timer;
 
     public override string? FindShortage(Headroom headroom) => ProcessHeadroom.FindShortage(headroom);
 

@@ -16,7 +16,9 @@ internal sealed class ObserverTrampoline : ObserverScheduler
     private readonly Action exitNode;
     private int depth;
 
-    public ObserverTrampoline() => exitNode = ExitNode;
+    public ObserverTrampoline(IScheduler timer) => (Timer, exitNode) = (timer, ExitNode);
+
+    public override IScheduler Timer { get; }
 
     public override bool IsConcurrent => false;
 

@@ -5,14 +5,19 @@ namespace RxRaft;
 
 /// <summary>Runs the batches of one live query, with the pauses that their <see cref="ObservationPace"/> demands. Thread-safe.</summary>
 /// <remarks>A batch may ask for the next one, which then waits for its end.</remarks>
-internal sealed class PacedScheduler(ObserverScheduler threads, IScheduler timers, Func<MonotonicTime> now) : ObserverScheduler
+internal sealed class PacedScheduler(ObserverScheduler threads, Func<MonotonicTime> now) : ObserverScheduler
 {
     private ObservationPace pace = new(MonotonicTime.Zero);
     private Action? next;
     private int batchCount;
     private MonotonicTime? pacedUntil;
 
+    /// <summary>Added to the time of each batch, because work takes no virtual time.</summary>
+    public TimeSpan SimulatedCost { get; init; }
+
     public override bool IsConcurrent => true;
+
+    public override IScheduler Timer => threads.Timer;
 
     public override void Run(Action action)
     {
@@ -25,7 +30,7 @@ internal sealed class PacedScheduler(ObserverScheduler threads, IScheduler timer
 
     private void PlanNext()
     {
-        if (pace.GetPause(now()) is { Ticks: > 0 } pause) timers.Schedule(pause, () => threads.Run(RunNext));
+        if (pace.GetPause(now()) is { Ticks: > 0 } pause) Timer.Schedule(pause, () => threads.Run(RunNext));
         else threads.Run(RunNext);
     }
 
@@ -34,7 +39,7 @@ internal sealed class PacedScheduler(ObserverScheduler threads, IScheduler timer
         var start = now();
         pacedUntil = null;
         next!();
-        pace = pace.AfterWork(start, end: pacedUntil ?? now());
+        pace = pace.AfterWork(start, end: (pacedUntil ?? now()) + SimulatedCost);
         if (Interlocked.Decrement(ref batchCount) > 0) PlanNext();
     }
 }

@@ -1,7 +1,6 @@
 using System.Buffers;
-using System.Collections.Generic;
+using System.Linq;
 using System.Reactive;
-using System.Reactive.Linq;
 using System.Runtime.CompilerServices;
 using System.Threading;
 using System.Threading.Tasks;
@@ -15,66 +14,37 @@ namespace RxRaft;
 /// </remarks>
 internal sealed class LocalQueries<TState, TCommand, TResult>(
     QueryTable<TState, TCommand, TResult> table, LiveQueries<TState, TCommand, TResult> live, ClientRequests requests,
-    ObserverScheduler threads)
+    ObserverScheduler threads, RequestObservables observables)
 {
-    private readonly SharedRead firstRead = new(_ => WaitUntilCurrentAsync(requests), threads);
-    private readonly ConditionalWeakTable<RaftQuery, ObserverScheduler> deliveries = [];
+    private readonly SharedRead sharedRead = new(_ => WaitUntilCurrentAsync(requests), threads);
+    private readonly ConditionalWeakTable<RaftQuery, ObserverShare> deliveries = [];
+    private readonly LocalStateQuery<TState> wholeState = new();
 
-    private RaftQuery WholeState => field ??= new LocalStateQuery<TState>();
-
-    /// <summary>Runs a query on the state that a function reads.</summary>
-    public Task<(LogIndex Index, T Result)> ReadAsync<TArgument, T>(
-        RaftQuery<TState, TArgument, T> query, TArgument argument, Func<Task<(LogIndex Index, TState State)>> readState)
+    /// <summary>Runs the queries of a view on the state that a function reads.</summary>
+    public async Task<(LogIndex Index, T Result)> ReadAsync<T>(
+        PreparedView<TState, T> view, Func<Task<(LogIndex Index, TState State)>> readState)
     {
-        ArgumentNullException.ThrowIfNull(query);
-        query.RequireSerializable(table.Serializers);
-        return RunAsync(Serialize(table.Serializers.ForArgument(query), argument));
-
-        async Task<(LogIndex, T)> RunAsync(ReadOnlyMemory<byte> bytes)
-        {
-            var run = BindQuery(query, bytes);
-            var (index, state) = await readState().ContinueInline();
-            return (index, ReadResult(query, run(state)));
-        }
+        var queries = System.Array.ConvertAll(view.Calls, BindQuery);
+        var (index, state) = await readState().ContinueInline();
+        return (index, view.Build([.. queries.Select((run, position) => ReadResult(view, position, run(state)))]));
     }
 
-    /// <summary>Observes a query. The observers must not throw: see <see cref="ObserverGuard"/>.</summary>
-    public IObservable<(LogIndex Index, T Result)> Observe<TArgument, T>(RaftQuery<TState, TArgument, T> query, TArgument argument)
+    public IRaftObservable<T> Observe<T>(PreparedView<TState, T> view)
     {
-        ArgumentNullException.ThrowIfNull(query);
-        query.RequireSerializable(table.Serializers);
-        table.RequireOwnCommands(query);
-        var call = new QueryCall(query.Name, Serialize(table.Serializers.ForArgument(query), argument), query);
-        return Observe(query, () => table.Find(call), call.Argument)
-            .DistinctUntilChanged(value => value.Fingerprint)
-            .Select(CreateReader(query));
+        foreach (var query in view.Calls.Select(call => call.Definition!).Distinct()) table.RequireOwnCommands(query);
+        return new LocalObservable<T>(this, view, observables, nameof(Observe));
     }
 
-    /// <summary>Observes the state. The observers must not throw: see <see cref="ObserverGuard"/>.</summary>
-    public IObservable<(LogIndex Index, TState State)> ObserveStates() =>
-        Observe(WholeState, () => WholeState, argument: default)
-            .Select(value => (value.Index, State: (TState)value.State!))
-            .DistinctUntilChanged(latest => latest.State, EqualityComparer<TState>.Create(SameValue.IsSameState));
+    public IRaftObservable<TState> ObserveStates(ISerializer<TState> serializer) =>
+        new StateObservable(this, new(RaftQuery.ForWholeState(serializer), table.Serializers), observables);
 
     /// <summary>Serializes the argument of a filter now, and returns the function that binds it for each subscription.</summary>
     public Func<BoundFilter<TState, TCommand, TResult>> Prepare<TArgument>(
         FeedFilter<TState, TCommand, TResult, TArgument> filter, TArgument argument)
     {
         ArgumentNullException.ThrowIfNull(filter);
-        var call = new QueryCall(filter.Name, Serialize(table.Serializers.ForArgument(filter), argument), filter);
+        var call = QueryCall.Create(filter, argument, table.Serializers.ForArgument(filter));
         return () => GetOrThrow(table.BindFilter(call));
-    }
-
-    private static ReadOnlyMemory<byte> Serialize<T>(ISerializer<T> serializer, T argument)
-    {
-        try
-        {
-            return serializer.ToBytes(argument);
-        }
-        catch (Exception failure)
-        {
-            throw new ArgumentException($"The argument cannot be serialized: {failure.Message}", nameof(argument), failure);
-        }
     }
 
     private static T GetOrThrow<T>(Either<RequestOutcome.Rejected, T> bound) =>
@@ -101,20 +71,17 @@ internal sealed class LocalQueries<TState, TCommand, TResult>(
         }
     }
 
-    private IObservable<QueryValue> Observe(
-        RaftQuery query, Func<Either<RequestOutcome.Rejected, RaftQuery>> findOffered, ReadOnlyMemory<byte> argument) => Observable
-        .Create<QueryValue>(observer => findOffered().Bind(offered => live.Subscribe(offered, new(argument, observer), firstRead))
-            .IfLeft(rejected => Observable.Throw<QueryValue>(new RaftRequestException(rejected)).Subscribe(observer)))
-        .DeliverLatestOn(deliveries.GetValue(query, _ => threads.CreateFairShare()), isFrequent: true);
+    private ObserverShare GetThreads(QueryCall[] calls) =>
+        deliveries.GetValue(calls is [var first, ..] ? first.Definition! : wholeState, _ => new(threads));
 
-    // A separate method, so that an observer does not keep the buffer of its argument.
-    private Func<QueryValue, (LogIndex, T)> CreateReader<TArgument, T>(RaftQuery<TState, TArgument, T> query) =>
-        value => (value.Index, ReadResult(query, value.GetBytes()));
+    private Either<RequestOutcome.Rejected, IObservation> Subscribe(QueryCall[] calls, IObserver<ViewUpdate<QueryValue>> observer) =>
+        (calls is [{ Name: "" }] ? new QuerySubscription[] { new(wholeState, argument: default) } : table.FindAll(calls))
+        .Bind(subscriptions => live.Subscribe(new(subscriptions, observer), Share.OfNode, sharedRead));
 
-    private Func<TState, ReadOnlyMemory<byte>> BindQuery(RaftQuery query, ReadOnlyMemory<byte> argument)
+    private Func<TState, ReadOnlyMemory<byte>> BindQuery(QueryCall call)
     {
-        var write = GetOrThrow(table.BindQuery(new(query.Name, argument, query)));
-        return state => Run(query, () =>
+        var write = GetOrThrow(table.BindQuery(call));
+        return state => Run(call.Name, () =>
         {
             var buffer = new ArrayBufferWriter<byte>();
             write(state, buffer);
@@ -122,10 +89,10 @@ internal sealed class LocalQueries<TState, TCommand, TResult>(
         });
     }
 
-    private T ReadResult<TArgument, T>(RaftQuery<TState, TArgument, T> query, ReadOnlyMemory<byte> bytes) =>
-        Run(query, () => table.Serializers.ForResult(query).Deserialize(bytes));
+    private object? ReadResult<T>(PreparedView<TState, T> view, int position, ReadOnlyMemory<byte> bytes) =>
+        Run(view.Calls[position].Name, () => view.ReadResult(position, bytes));
 
-    private T Run<T>(RaftQuery query, Func<T> codeOfUser)
+    private T Run<T>(string query, Func<T> codeOfUser)
     {
         try
         {
@@ -133,7 +100,40 @@ internal sealed class LocalQueries<TState, TCommand, TResult>(
         }
         catch (Exception failure)
         {
-            throw new RaftRequestException(table.DescribeFailure(query.Name, failure));
+            throw new RaftRequestException(table.DescribeFailure(query, failure));
         }
+    }
+
+    private class LocalObservable<T>(
+        LocalQueries<TState, TCommand, TResult> owner, PreparedView<TState, T> view, RequestObservables context, string name)
+        : ViewObservable<TState, QueryValue, T>(view, context, owner.GetThreads(view.Calls), name)
+    {
+        private static readonly DeliveryRules<ViewUpdate<QueryValue>> InBatches = CreateRules(isFrequent: true);
+
+        protected override DeliveryRules<ViewUpdate<QueryValue>> Rules => InBatches;
+
+        protected override Either<RequestOutcome.Rejected, IObservation> Start(IObserver<ViewUpdate<QueryValue>> updates) =>
+            owner.Subscribe(View.Calls, updates);
+
+        protected override object GetFingerprint(QueryValue value) => value.Fingerprint;
+
+        protected override object? ReadResult(int position, QueryValue value) => owner.ReadResult(View, position, value.GetBytes());
+    }
+
+    /// <summary>Passes the state on without serializing it.</summary>
+    private sealed class StateObservable(
+        LocalQueries<TState, TCommand, TResult> owner, PreparedView<TState, TState> view, RequestObservables context)
+        : LocalObservable<TState>(owner, view, context, "States")
+    {
+        protected override object GetFingerprint(QueryValue value) => new StateIdentity((TState)value.State!);
+
+        protected override object? ReadResult(int position, QueryValue value) => value.State;
+    }
+
+    private sealed record StateIdentity(TState State)
+    {
+        public bool Equals(StateIdentity? other) => other is not null && SameValue.IsSameState(State, other.State);
+
+        public override int GetHashCode() => 0;
     }
 }

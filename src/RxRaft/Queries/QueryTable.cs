@@ -63,6 +63,21 @@ internal sealed class QueryTable<TState, TCommand, TResult>(NodeId node, IStateM
             : new Rejected(RejectionCause.InvalidRequest, $"{node} has no query '{Handshake.SanitizeForLog(call.Name)}': "
                 + "pass it to ServeClients at every node, before a client uses it");
 
+    /// <summary>Finds all queries of a view, for one observer.</summary>
+    public Either<Rejected, QuerySubscription[]> FindAll(IEnumerable<QueryCall> calls)
+    {
+        var subscriptions = new List<QuerySubscription>();
+        foreach (var call in calls)
+        {
+            var found = Find(call);
+            if (found.Case is not RaftQuery query) return (Rejected)found;
+
+            subscriptions.Add(new(query, call.Argument, position: subscriptions.Count));
+        }
+
+        return subscriptions.ToArray();
+    }
+
     /// <summary>Reads an argument, for its observers.</summary>
     public Either<Rejected, LiveResult> BindResult(RaftQuery query, Fingerprint argument) =>
         Bind(query, argument, (query, argument) => query.BindResult(argument, Serializers));
@@ -123,4 +138,28 @@ internal sealed class QueryTable<TState, TCommand, TResult>(NodeId node, IStateM
 
 /// <summary>The name of a query or a filter, with its serialized argument.</summary>
 /// <param name="Definition">That of a local caller. A node that serves no clients has no list of queries, and runs this one.</param>
-internal readonly record struct QueryCall(string Name, ReadOnlyMemory<byte> Argument, RaftQuery? Definition = null);
+internal readonly record struct QueryCall(string Name, ReadOnlyMemory<byte> Argument, RaftQuery? Definition = null)
+{
+    /// <exception cref="ArgumentException">The serializer has thrown the inner exception.</exception>
+    public static QueryCall Create<TArgument>(RaftQuery query, TArgument argument, ISerializer<TArgument> serializer)
+    {
+        try
+        {
+            return new(query.Name, SerializationBuffer.Serialize(serializer, argument, int.MaxValue), query);
+        }
+        catch (Exception failure)
+        {
+            throw new ArgumentException($"The argument cannot be serialized: {failure.Message}", nameof(argument), failure);
+        }
+    }
+
+    public bool Equals(QueryCall other) => Name == other.Name && Argument.Span.SequenceEqual(other.Argument.Span);
+
+    public override int GetHashCode()
+    {
+        var hash = new HashCode();
+        hash.Add(Name);
+        hash.AddBytes(Argument.Span);
+        return hash.ToHashCode();
+    }
+}

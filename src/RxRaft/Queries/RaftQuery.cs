@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Collections.Generic;
 using System.Collections.Immutable;
-using System.Runtime.CompilerServices;
+using System.Linq;
 
 namespace RxRaft;
 
@@ -22,6 +22,10 @@ public abstract class RaftQuery
 
     /// <summary>What <c>ChangedBy</c> has declared. Without a rule, every new state may change every result.</summary>
     internal ImmutableArray<ChangeRule> Rules { get; private protected set; } = [];
+
+    /// <summary>Returns the query without a name, which reads the whole state.</summary>
+    internal static RaftQuery<TState, TState> ForWholeState<TState>(ISerializer<TState> serializer) =>
+        new(state => state) { ResultSerializer = serializer };
 
     /// <exception cref="ArgumentException">JSON would lose a part of the argument or of the result.</exception>
     internal abstract void RequireSerializable(QuerySerializers serializers);
@@ -65,6 +69,18 @@ public class RaftQuery<TState, TArgument, TResult> : RaftQuery
     internal override Type StateType => typeof(TState);
 
     internal Func<TState, TArgument, TResult> Read { get; }
+
+    /// <summary>Returns the view of this query for one argument, to read or observe it together with others.</summary>
+    public IRaftView<TState, TResult> For(TArgument argument) => new QueryView<TState, TArgument, TResult>(this, argument);
+
+    /// <summary>Returns the view of this query for several arguments. Its value has one result for each, in their order.</summary>
+    /// <param name="arguments">Any number, also none or equal ones. They are enumerated once, now.</param>
+    /// <exception cref="ArgumentNullException">The sequence is null.</exception>
+    public IRaftView<TState, IReadOnlyList<TResult>> ForEach(params IEnumerable<TArgument> arguments)
+    {
+        ArgumentNullException.ThrowIfNull(arguments);
+        return RaftView.Combine(arguments.Select(For));
+    }
 
     /// <summary>Declares for which arguments a type of command may change the result. The query then runs only for those.</summary>
     /// <typeparam name="TCommand">The command type of the state machine, or a subtype. Derived types count too.</typeparam>
@@ -114,18 +130,9 @@ public class RaftQuery<TState, TArgument, TResult> : RaftQuery
         Func<TCommand, IEnumerable<TKey>> keys, Func<TArgument, TKey> keyOf)
     {
         ArgumentNullException.ThrowIfNull(keys);
-        return Add(ChangeRule.ForCommands((TCommand command, object? _) => keys(command)), keyOf);
-    }
-
-    /// <summary>Declares keys that only the result of a command shows, for a query whose argument has more than the key.</summary>
-    /// <param name="keys">Gets a command and its result, and returns the keys that may have changed.</param>
-    /// <param name="keyOf">Returns the key of an argument. If it throws, the observers of that argument are rejected.</param>
-    /// <inheritdoc cref="ChangedBy{TCommand}(Func{TCommand, IEnumerable{TArgument}})" path="/*[self::returns or self::remarks]"/>
-    public RaftQuery<TState, TArgument, TResult> ChangedBy<TCommand, TCommandResult, TKey>(
-        Func<TCommand, TCommandResult, IEnumerable<TKey>> keys, Func<TArgument, TKey> keyOf)
-    {
-        ArgumentNullException.ThrowIfNull(keys);
-        return Add(ChangeRule.ForCommands(keys), keyOf);
+        ArgumentNullException.ThrowIfNull(keyOf);
+        var rule = ChangeRule.ForCommands((TCommand command, object? _) => keys(command));
+        return Add(rule with { GetKey = argument => keyOf((TArgument)argument!) });
     }
 
     /// <summary>Declares keys that only the states show, as when a release gives a lock to the next waiter.</summary>
@@ -137,17 +144,6 @@ public class RaftQuery<TState, TArgument, TResult> : RaftQuery
     {
         ArgumentNullException.ThrowIfNull(keys);
         return Add(ChangeRule.ForStates(keys));
-    }
-
-    /// <summary>Declares keys that only the states show, for a query whose argument has more than the key.</summary>
-    /// <param name="keys">Gets an earlier and a later state, and returns the keys that may differ.</param>
-    /// <param name="keyOf">Returns the key of an argument. If it throws, the observers of that argument are rejected.</param>
-    /// <inheritdoc cref="ChangedBy{TCommand}(Func{TCommand, IEnumerable{TArgument}})" path="/*[self::returns or self::remarks]"/>
-    [OverloadResolutionPriority(1)]     // two states must not be taken for a command and its result
-    public RaftQuery<TState, TArgument, TResult> ChangedBy<TKey>(Func<TState, TState, IEnumerable<TKey>> keys, Func<TArgument, TKey> keyOf)
-    {
-        ArgumentNullException.ThrowIfNull(keys);
-        return Add(ChangeRule.ForStates(keys), keyOf);
     }
 
     internal override void RequireSerializable(QuerySerializers serializers)
@@ -180,12 +176,6 @@ public class RaftQuery<TState, TArgument, TResult> : RaftQuery
         return (state, writer) => serializers.ForResult(this).Serialize(Read((TState)state!, value), writer);
     }
 
-    private RaftQuery<TState, TArgument, TResult> Add<TKey>(ChangeRule rule, Func<TArgument, TKey> keyOf)
-    {
-        ArgumentNullException.ThrowIfNull(keyOf);
-        return Add(rule with { GetKey = argument => keyOf((TArgument)argument!) });
-    }
-
     private RaftQuery<TState, TArgument, TResult> Add(ChangeRule rule)
     {
         var copy = (RaftQuery<TState, TArgument, TResult>)MemberwiseClone();
@@ -197,7 +187,7 @@ public class RaftQuery<TState, TArgument, TResult> : RaftQuery
 /// <summary>A named function of the state that has no argument.</summary>
 /// <typeparam name="TState">The state of the state machine.</typeparam>
 /// <typeparam name="TResult">What the client gets.</typeparam>
-public sealed class RaftQuery<TState, TResult> : RaftQuery<TState, Unit, TResult>
+public sealed class RaftQuery<TState, TResult> : RaftQuery<TState, Unit, TResult>, IRaftView<TState, TResult>
 {
     /// <inheritdoc cref="RaftQuery{TState, TArgument, TResult}(string, Func{TState, TArgument, TResult})"/>
     public RaftQuery(string name, Func<TState, TResult> read) : base(name, (state, _) => read(state))
@@ -208,6 +198,13 @@ public sealed class RaftQuery<TState, TResult> : RaftQuery<TState, Unit, TResult
 
     /// <summary>Defines the query without a name, which reads the whole state.</summary>
     internal RaftQuery(Func<TState, TResult> read) : base((state, _) => read(state)) => ArgumentSerializer = new NoArgument();
+
+    ImmutableArray<ViewItem> IRaftView<TState, TResult>.Items => For(Unit.Default).Items;
+
+    /// <inheritdoc/>
+    public TResult Evaluate(TState state) => Read(state, Unit.Default);
+
+    TResult IRaftView<TState, TResult>.Build(ReadOnlySpan<object?> results) => (TResult)results[0]!;
 
     /// <summary>Declares that a type of command may change the result. Commands that are not declared then do not run the query.</summary>
     /// <typeparam name="TCommand">A type of commands. Derived types count too.</typeparam>

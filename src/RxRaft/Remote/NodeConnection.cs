@@ -130,6 +130,9 @@ internal sealed class NodeConnection : IDisposable
     /// <summary>Allows the node to send more messages of a subscription.</summary>
     public void GrantCredit(ulong id, uint messages) => requests.Add(new() { Id = id, Credit = messages });
 
+    /// <summary>Asks the node to confirm that an observation is current.</summary>
+    public void Sync(ulong id) => requests.Add(new() { Id = id, Sync = new() });
+
     /// <summary>Reads replies and sends pings, as <see cref="NodeWatch"/> decides. Call it on the loop.</summary>
     /// <param name="silenceTimeout">See <see cref="RaftClientOptions.SilenceTimeout"/>.</param>
     /// <param name="getUrgency">Returns the urgency of the link while no request waits on it.</param>

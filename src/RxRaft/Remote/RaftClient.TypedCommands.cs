@@ -13,14 +13,25 @@ public sealed class RaftClient<TState> : RaftClient<TState, ICommand<TState>, Ra
 
     /// <inheritdoc/>
     public Task<TResult> ProposeAsync<TResult>(ICommand<TState, TResult> command, CancellationToken cancellationToken = default) =>
-        Propose(command, key: null, TypedCommands.GetResult<TResult>, cancellationToken);
+        StartProposal(command, key: null, TypedCommands.GetResult<TResult>, onTimeout: null, cancellationToken);
 
     /// <inheritdoc/>
     public Task<TResult> ProposeAsync<TResult>(
         ICommand<TState, TResult> command, string idempotencyKey, CancellationToken cancellationToken = default)
     {
         CommandKey.ThrowIfInvalid(idempotencyKey);
-        return Propose(command, idempotencyKey, TypedCommands.GetResult<TResult>, cancellationToken);
+        return StartProposal(command, idempotencyKey, TypedCommands.GetResult<TResult>, onTimeout: null, cancellationToken);
+    }
+
+    /// <inheritdoc/>
+    public IObservable<TResult> Propose<TResult>(ICommand<TState, TResult> command) =>
+        CreateProposal(command, key: null, TypedCommands.GetResult<TResult>);
+
+    /// <inheritdoc/>
+    public IObservable<TResult> Propose<TResult>(ICommand<TState, TResult> command, string idempotencyKey)
+    {
+        CommandKey.ThrowIfInvalid(idempotencyKey);
+        return CreateProposal(command, idempotencyKey, TypedCommands.GetResult<TResult>);
     }
 
     /// <inheritdoc/>

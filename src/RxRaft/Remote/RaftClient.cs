@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Generic;
+using System.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 using Google.Protobuf;
@@ -82,6 +83,7 @@ public class RaftClient<TState, TCommand, TResult> : IRaftClient<TState, TComman
     private readonly IStateMachine<TState, TCommand, TResult> stateMachine;
     private readonly QuerySerializers serializers;
     private readonly CommandProposer<TCommand, TResult> client;
+    private readonly RequestObservables observables;
     private readonly RemoteFeed<TState, TCommand, TResult> feed;
     private readonly CommandStreams<TCommand, TResult> streams;
     private readonly ConcurrentDictionary<string, RemoteObservations> observations = [];
@@ -94,6 +96,9 @@ public class RaftClient<TState, TCommand, TResult> : IRaftClient<TState, TComman
         serializers = QuerySerializers.Of(stateMachine);
         client = new(channel);
         streams = new(channel);
+        observables = new(
+            sender, sender.Network.Workers, sender.Options.RequestTimeout,
+            (stream, failure) => sender.ReportObserverFailure($"{nameof(RaftClient)}.{stream}", failure));
         feed = new(sender, stateMachine);
         SharedFeed = new(feed, sender);
     }
@@ -131,7 +136,7 @@ public class RaftClient<TState, TCommand, TResult> : IRaftClient<TState, TComman
     }
 
     /// <inheritdoc/>
-    public IObservable<(LogIndex Index, TState State)> States => Observe(new Wire.Query(), stateMachine.StateSerializer);
+    public IRaftObservable<TState> States => LazyInitializer.EnsureInitialized(ref field, () => Observe(WholeState, nameof(States)));
 
     bool IStreamContext.CanBlock => sender.Network.Workers.IsConcurrent;
 
@@ -139,6 +144,8 @@ public class RaftClient<TState, TCommand, TResult> : IRaftClient<TState, TComman
 
     /// <summary>The feed for all pages of a web server.</summary>
     internal SharedFeed<TState, TCommand, TResult> SharedFeed { get; }
+
+    private PreparedView<TState, TState> WholeState => field ??= new(RaftQuery.ForWholeState(stateMachine.StateSerializer), serializers);
 
     /// <summary>Returns the client of a part of the same cluster.</summary>
     /// <param name="part">That of the nodes, in any version.</param>
@@ -161,34 +168,52 @@ public class RaftClient<TState, TCommand, TResult> : IRaftClient<TState, TComman
     /// or in its own context.
     /// </remarks>
     public Task<TResult> ProposeAsync(TCommand command, CancellationToken cancellationToken = default) =>
-        Propose(command, key: null, CommandProposer<TCommand, TResult>.WholeResult, cancellationToken);
+        StartProposal(command, key: null, CommandProposer<TCommand, TResult>.WholeResult, onTimeout: null, cancellationToken);
 
     /// <inheritdoc/>
     public Task<TResult> ProposeAsync(TCommand command, string idempotencyKey, CancellationToken cancellationToken = default)
     {
         CommandKey.ThrowIfInvalid(idempotencyKey);
-        return Propose(command, idempotencyKey, CommandProposer<TCommand, TResult>.WholeResult, cancellationToken);
+        return StartProposal(command, idempotencyKey, CommandProposer<TCommand, TResult>.WholeResult, onTimeout: null, cancellationToken);
     }
 
     /// <inheritdoc/>
-    public Task<T> ReadAsync<TArgument, T>(
-        RaftQuery<TState, TArgument, T> query, TArgument argument, CancellationToken cancellationToken = default) =>
-        ReadAsync(Encode(query, argument), serializers.ForResult(query), cancellationToken);
+    public IObservable<TResult> Propose(TCommand command) =>
+        CreateProposal(command, key: null, CommandProposer<TCommand, TResult>.WholeResult);
 
     /// <inheritdoc/>
-    public Task<TState> ReadStateAsync(CancellationToken cancellationToken = default) =>
-        ReadAsync(new Wire.Query(), stateMachine.StateSerializer, cancellationToken);
+    public IObservable<TResult> Propose(TCommand command, string idempotencyKey)
+    {
+        CommandKey.ThrowIfInvalid(idempotencyKey);
+        return CreateProposal(command, idempotencyKey, CommandProposer<TCommand, TResult>.WholeResult);
+    }
 
     /// <inheritdoc/>
-    public Task<(LogIndex Index, T Result)> ReadStaleAsync<TArgument, T>(
-        RaftQuery<TState, TArgument, T> query, TArgument argument, CancellationToken cancellationToken = default) =>
-        sender.ReadAsync(
-            new() { ReadStale = Encode(query, argument) }, reply => Decode(reply.Value, serializers.ForResult(query)), cancellationToken);
+    public Task<T> ReadAsync<T>(IRaftView<TState, T> view, CancellationToken cancellationToken = default) =>
+        ReadAsync(Prepare(view), cancellationToken);
+
+    /// <inheritdoc/>
+    public IObservable<T> Read<T>(IRaftView<TState, T> view)
+    {
+        var prepared = Prepare(view);
+        return observables.Request(token => ReadAsync(prepared, token), key: prepared, nameof(Read));
+    }
+
+    /// <inheritdoc/>
+    public Task<TState> ReadStateAsync(CancellationToken cancellationToken = default) => ReadAsync(WholeState, cancellationToken);
+
+    /// <inheritdoc/>
+    public Task<(LogIndex Index, T Result)> ReadStaleAsync<T>(IRaftView<TState, T> view, CancellationToken cancellationToken = default)
+    {
+        var prepared = Prepare(view);
+        return sender.ReadAsync(
+            new() { ReadStale = prepared.Encode() }, reply => (new LogIndex(reply.Value.Index), prepared.Decode(reply.Value)),
+            cancellationToken);
+    }
 
     /// <inheritdoc/>
     /// <remarks>A value is repeated if only members have changed that this client does not know.</remarks>
-    public IObservable<(LogIndex Index, T Result)> Observe<TArgument, T>(RaftQuery<TState, TArgument, T> query, TArgument argument) =>
-        Observe(Encode(query, argument), serializers.ForResult(query));
+    public IRaftObservable<T> Observe<T>(IRaftView<TState, T> view) => Observe(Prepare(view), nameof(Observe));
 
     /// <inheritdoc/>
     /// <remarks>
@@ -198,13 +223,13 @@ public class RaftClient<TState, TCommand, TResult> : IRaftClient<TState, TComman
     /// or <see cref="Limits.MaxFeedBytes"/>. One that throws is unsubscribed, and reported to the log or standard error.
     /// </remarks>
     public IObservable<FeedItem<TState, TCommand, TResult>> ObserveChanges(FeedPosition? after = null, bool allowReset = true) =>
-        feed.Observe(filter: null, after, allowReset);
+        ProtectFeed(key: this, feed.Observe(filter: null, after, allowReset));
 
     /// <inheritdoc/>
     public IObservable<FeedItem<TState, TCommand, TResult>> ObserveChanges<TArgument>(
         FeedFilter<TState, TCommand, TResult, TArgument> filter, TArgument argument, FeedPosition? after = null,
         bool allowReset = true) =>
-        feed.Observe(Encode(filter, argument), after, allowReset);
+        ProtectFeed(key: filter, feed.Observe(Encode(filter, argument), after, allowReset));
 
     /// <inheritdoc/>
     public IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> ReadChangesAsync(
@@ -250,12 +275,12 @@ public class RaftClient<TState, TCommand, TResult> : IRaftClient<TState, TComman
         new() { Call = stateMachine.CommandSerializer.ToByteString(command, nameof(command)) },
         static reply => reply.Value.Value_.Memory, cancellationToken);
 
-    private Wire.Query Encode<TArgument, T>(RaftQuery<TState, TArgument, T> query, TArgument argument)
+    private PreparedView<TState, T> Prepare<T>(IRaftView<TState, T> view)
     {
-        ArgumentNullException.ThrowIfNull(query);
-        query.RequireSerializable(serializers);
-        if (sender.Part is null) sender.Options.OnQuery?.Invoke(query);
-        return new() { Name = query.Name, Argument = serializers.ForArgument(query).ToByteString(argument, nameof(argument)) };
+        var prepared = new PreparedView<TState, T>(view, serializers);
+        if (sender is { Part: null, Options.OnQuery: { } onQuery })
+            foreach (var call in prepared.Calls) onQuery(call.Definition!);
+        return prepared;
     }
 
     private Wire.Query Encode<TArgument>(FeedFilter<TState, TCommand, TResult, TArgument> filter, TArgument argument)
@@ -265,22 +290,27 @@ public class RaftClient<TState, TCommand, TResult> : IRaftClient<TState, TComman
         return new() { Name = filter.Name, Argument = serializers.ForArgument(filter).ToByteString(argument, nameof(argument)) };
     }
 
-    private static (LogIndex Index, T Result) Decode<T>(Wire.Value value, ISerializer<T> serializer) =>
-        (new(value.Index), serializer.ReadAnswer(value.Value_.Memory));
-
-    private protected Task<T> Propose<T>(
-        TCommand command, string? key, Func<Type, TResult, T> select, CancellationToken cancellationToken)
+    private protected IObservable<T> CreateProposal<T>(TCommand command, string? key, Func<Type, TResult, T> select)
     {
         ArgumentNullException.ThrowIfNull(command);
-        return client.Propose(command, key, select, cancellationToken);
+        return observables.Propose(onTimeout => StartProposal(command, key, select, onTimeout, CancellationToken.None));
     }
 
-    private Task<T> ReadAsync<T>(Wire.Query query, ISerializer<T> serializer, CancellationToken cancellationToken) =>
-        sender.ReadAsync(new() { Read = query }, reply => serializer.ReadAnswer(reply.Value.Value_.Memory), cancellationToken);
+    private protected Task<T> StartProposal<T>(
+        TCommand command, string? key, Func<Type, TResult, T> select, TimeoutHandler? onTimeout, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(command);
+        return client.Propose(command, key, select, onTimeout, cancellationToken);
+    }
 
-    private IObservable<(LogIndex, T)> Observe<T>(Wire.Query query, ISerializer<T> serializer) =>
-        observations.GetOrAdd(query.Name, _ => new(sender))
-            .Observe(new() { Observe = query, Part = sender.Part }, reply => Decode(reply.Value, serializer))
-            .Guard(failure => sender.ReportObserverFailure(
-                $"{nameof(RaftClient)}.{(query.Name.Length == 0 ? nameof(States) : nameof(Observe))}", failure));
+    private Task<T> ReadAsync<T>(PreparedView<TState, T> view, CancellationToken cancellationToken) =>
+        sender.ReadAsync(new() { Read = view.Encode() }, reply => view.Decode(reply.Value), cancellationToken);
+
+    private RemoteObservable<TState, T> Observe<T>(PreparedView<TState, T> view, string stream)
+    {
+        var names = string.Join('\n', view.Calls.Select(call => call.Name).Distinct().Order(StringComparer.Ordinal));
+        return new(view, sender, observations.GetOrAdd(names, _ => new(sender)), observables, stream);
+    }
+
+    private IObservable<T> ProtectFeed<T>(object key, IObservable<T> items) => observables.Protect(items, key, nameof(ObserveChanges));
 }

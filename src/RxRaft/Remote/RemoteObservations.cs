@@ -3,11 +3,13 @@ using System.Diagnostics.CodeAnalysis;
 using System.Reactive.Concurrency;
 using System.Reactive.Disposables;
 using System.Reactive.Linq;
+using System.Threading;
+using Google.Protobuf;
 using RxRaft.Wire;
 
 namespace RxRaft;
 
-/// <summary>Keeps a client's observations of one query at whichever node is the best. Its fields belong to the client's loop.</summary>
+/// <summary>Keeps a client's observations of one set of queries at the best node. Its fields belong to the client's loop.</summary>
 /// <remarks>
 /// It limits the requests for a first value that are in flight. After a fail-over, commands and renewals would otherwise wait behind all.
 /// </remarks>
@@ -20,8 +22,9 @@ internal sealed class RemoteObservations(RequestSender sender)
     private readonly StartQueue fresh = new([], []), moving = new([], []);
     private readonly LinkedList<Observation> served = [];
     private readonly SerialDisposable routeChanges = new();
-    private readonly ObserverScheduler deliveries = sender.Network.Workers.CreateFairShare();
     private Route? route;
+
+    public ObserverShare Threads { get; } = new(sender.Network.Workers);
 
     private IEventLoop Loop => sender.Pool.Loop;
 
@@ -34,21 +37,14 @@ internal sealed class RemoteObservations(RequestSender sender)
         .Select(state => state.Refusal.Case is RequestOutcome.Rejected refusal ? throw new RaftRequestException(refusal) : sender.Route)
         .DistinctUntilChanged();
 
-    /// <summary>Returns the values until the client is disposed. Each node begins with a linearizable read, so none goes back.</summary>
-    /// <remarks>It fails if the query is rejected, no node serves clients, the cluster was replaced, or a value is unreadable.</remarks>
-    public IObservable<T> Observe<T>(Request request, Func<Reply, T> decode) => ObserveReplies(request)
-        .TakeUntil(sender.Closed)
-        .DeliverLatestOn(deliveries)
-        .Select(reply => (Value: sender.ToOutcome(request, reply, decode).GetResult(), Bytes: reply.Value.Value_))
-        .DistinctUntilChanged(next => next.Bytes)
-        .Select(next => next.Value);
-
-    private IObservable<Reply> ObserveReplies(Request request) => Observable.Create<Reply>(observer =>
+    /// <summary>Begins an observation, which completes when the client is disposed. For any thread.</summary>
+    /// <param name="observer">Must be thread-safe and quick.</param>
+    public IObservation Start(Request request, IObserver<ViewUpdate<ByteString>> observer)
     {
-        var observation = new Observation(request, observer);
+        var observation = new Observation(this, request, observer, sender.Closed);
         Loop.Schedule(() => Add(observation));
-        return () => Loop.Schedule(() => Remove(observation));
-    });
+        return observation;
+    }
 
     private void Add(Observation observation)
     {
@@ -69,7 +65,7 @@ internal sealed class RemoteObservations(RequestSender sender)
         route = next;
         foreach (var observation in All)
         {
-            observation.Attempt.Disposable = null;
+            observation.EndAttempt();
             observation.MoveTo(observation.WasServed ? moving.Queued : fresh.Queued);
         }
 
@@ -97,31 +93,54 @@ internal sealed class RemoteObservations(RequestSender sender)
 
         // A node without a leader refuses them all, and their retries would slow down its election.
         var limit = route.Leader == 0 ? 1 : MaxStarting;
-        while (queue.Starting.Count < limit && queue.Queued.First?.Value is { } observation)
+        while (queue.Queued.First?.Value is { } observation && queue.Starting.Count * observation.Size < limit)
         {
             observation.MoveTo(queue.Starting);
             Send(observation, node, failures: 0);
         }
     }
 
-    private void Send(Observation observation, NodeConnection node, int failures) =>
-        observation.Attempt.Disposable = node.Send(observation.Request, reply =>
+    private void Send(Observation observation, NodeConnection node, int failures)
+    {
+        observation.Attempt.Disposable = node.Send(observation.Request, OnReply, out var id);
+        observation.OnSent(node, id);
+
+        void OnReply(Reply reply)
         {
             // The node may still count the observations of a connection that this client has given up.
             var waitsForRoom = observation.WasServed && reply.Rejected?.Cause == (int)RejectionCause.TooManySubscribers;
             if (reply.HasRetry || reply.HasUnknown || waitsForRoom) Retry(observation, node, failures + 1);
             else Deliver(observation, reply);
-        });
+        }
+    }
 
-    private void Retry(Observation observation, NodeConnection node, int failures) => observation.Attempt.Disposable =
-        Loop.Schedule(sender.GetBackoff(Deadline.Never, failures), () => Send(observation, node, failures));
+    private void Retry(Observation observation, NodeConnection node, int failures)
+    {
+        observation.EndAttempt();
+        observation.Attempt.Disposable =
+            Loop.Schedule(sender.GetBackoff(Deadline.Never, failures), () => Send(observation, node, failures));
+    }
 
     private void Deliver(Observation observation, Reply reply)
     {
         observation.WasServed = true;
         observation.MoveTo(served);
-        observation.Observer.OnNext(reply);
+        if (reply.Value is { } value) observation.OnValue(value);
+        else if (reply.Synced is not null) observation.OnSynced();
+        else Fail(observation, reply);
         StartQueued();
+    }
+
+    private void Fail(Observation observation, Reply reply)
+    {
+        try
+        {
+            observation.Observer.OnError(sender.ToOutcome(observation.Request, reply, _ => unit).ToException());
+        }
+        catch (Exception unknownReply)
+        {
+            observation.Observer.OnError(unknownReply);
+        }
     }
 
     private sealed record StartQueue(LinkedList<Observation> Queued, LinkedList<Observation> Starting)
@@ -129,11 +148,22 @@ internal sealed class RemoteObservations(RequestSender sender)
         public int Count => Queued.Count + Starting.Count;
     }
 
-    private sealed class Observation(Request request, IObserver<Reply> observer)
+    private sealed class Observation(
+        RemoteObservations owner, Request request, IObserver<ViewUpdate<ByteString>> observer, CancellationToken closed) : IObservation
     {
+        private readonly CancellationTokenRegistration closing =
+            closed.UnsafeRegister(static state => ((IObserver<ViewUpdate<ByteString>>)state!).OnCompleted(), observer);
+
+        private (NodeConnection Node, ulong Id)? sent;
+        private ViewUpdate<ByteString>? incomplete;
+        private bool isSyncing;
+
         public Request Request => request;
 
-        public IObserver<Reply> Observer => observer;
+        public IObserver<ViewUpdate<ByteString>> Observer => observer;
+
+        /// <summary>The number of single observations that it counts as.</summary>
+        public int Size => Math.Max(1, request.Observe.View?.Queries.Count ?? 1);
 
         /// <summary>The request at the node, or the backoff before the next one.</summary>
         public SerialDisposable Attempt { get; } = new();
@@ -141,6 +171,47 @@ internal sealed class RemoteObservations(RequestSender sender)
         public bool WasServed { get; set; }
 
         private LinkedListNode<Observation> Place => field ??= new(this);
+
+        public void Sync() => owner.Loop.Schedule(() =>
+        {
+            isSyncing = true;
+            if (sent is var (node, id)) node.Sync(id);
+        });
+
+        public void Dispose()
+        {
+            closing.Unregister();
+            owner.Loop.Schedule(() => owner.Remove(this));
+        }
+
+        public void OnSent(NodeConnection node, ulong id)
+        {
+            sent = (node, id);
+            if (isSyncing) node.Sync(id);
+        }
+
+        public void OnValue(Value value)
+        {
+            var update = incomplete ?? new() { Index = new(value.Index), ClusterIdentity = value.ClusterIdentity };
+            if (request.Observe.View is null) update.Results[0] = value.Value_;
+            else foreach (var (position, result) in value.Results) update.Results[position] = result;
+
+            incomplete = value.HasMore ? update : null;
+            if (!value.HasMore) observer.OnNext(update);
+        }
+
+        public void OnSynced()
+        {
+            isSyncing = false;
+            observer.OnNext(new() { IsSynced = true });
+        }
+
+        public void EndAttempt()
+        {
+            Attempt.Disposable = null;
+            sent = null;
+            incomplete = null;
+        }
 
         public void MoveTo(LinkedList<Observation> list)
         {

@@ -24,10 +24,12 @@ internal sealed class CommandProposer<TCommand, TResult>(ICommandChannel<TComman
 
     /// <summary>Proposes a command, and returns what a function selects of its result.</summary>
     /// <param name="select">Also gets the class of the command. It may throw only an <see cref="ArgumentException"/>.</param>
+    /// <param name="onTimeout">With null, the first timeout ends the call.</param>
     public Task<T> Propose<T>(
-        TCommand value, string? idempotencyKey, Func<Type, TResult, T> select, CancellationToken cancellationToken)
+        TCommand value, string? idempotencyKey, Func<Type, TResult, T> select, TimeoutHandler? onTimeout,
+        CancellationToken cancellationToken)
     {
-        var call = new Call<T>(this, value!.GetType(), select) { CancellationToken = cancellationToken };
+        var call = new Call<T>(this, value!.GetType(), select, onTimeout) { CancellationToken = cancellationToken };
         Start(call, value, idempotencyKey);
         return call.Result;
     }
@@ -67,7 +69,7 @@ internal sealed class CommandProposer<TCommand, TResult>(ICommandChannel<TComman
 
     private void MarkSessionUsed(ClientCommand<TResult> command) => command.Session!.MarkUsed(channel.CoarseTime);
 
-    private async Task Retry(ClientCommand<TResult> command, int failures)
+    private async Task Retry(ClientCommand<TResult> command, int failures, TimeoutHandler? onTimeout)
     {
         try
         {
@@ -77,6 +79,12 @@ internal sealed class CommandProposer<TCommand, TResult>(ICommandChannel<TComman
                 .ContinueInline();
             requests.ThrowIfClosed(command.CancellationToken);
             Attempt(command);
+        }
+        catch (RaftRequestException timeout) when (onTimeout is not null && timeout is { TimeoutCause: not null, IsRetrySafe: false })
+        {
+            command.Deadline = requests.CreateDeadline();
+            if (onTimeout(timeout)) _ = Retry(command, failures, onTimeout);
+            else command.OnFailure(timeout);
         }
         catch (Exception failure)
         {
@@ -119,7 +127,8 @@ internal sealed class CommandProposer<TCommand, TResult>(ICommandChannel<TComman
     }
 
     /// <summary>One call of <see cref="Propose"/>.</summary>
-    private sealed class Call<T>(CommandProposer<TCommand, TResult> client, Type commandType, Func<Type, TResult, T> select)
+    private sealed class Call<T>(
+        CommandProposer<TCommand, TResult> client, Type commandType, Func<Type, TResult, T> select, TimeoutHandler? onTimeout)
         : ClientCommand<TResult>
     {
         private readonly TaskCompletionSource<T> completion = new(client.requests.CallerTaskOptions);
@@ -141,7 +150,7 @@ internal sealed class CommandProposer<TCommand, TResult>(ICommandChannel<TComman
             EndAttempt(outcome);
             var needsNewSession = outcome is RequestOutcome<TResult>.SessionExpired && !MayBeApplied;
             if (needsNewSession) LeaveSession();
-            if (needsNewSession || outcome.IsRetryable) _ = client.Retry(this, ++failures);
+            if (needsNewSession || outcome.IsRetryable) _ = client.Retry(this, ++failures, onTimeout);
             else OnFailure(outcome.ToException());
         }
 

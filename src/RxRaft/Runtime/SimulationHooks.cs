@@ -13,8 +13,14 @@ internal sealed record SimulationHooks
     /// <summary>Wraps the state machine, if a simulation checks it.</summary>
     public IStateMachineDecorator? Decorator { get; init; }
 
-    /// <summary>Fails a simulation for a wrong <c>ChangedBy</c>. If it is set, the keys are checked after each command.</summary>
+    /// <summary>Fails a simulation for wrong keys. They are then checked after each command, unless queries have a cost.</summary>
     public Action<string, Exception?>? ReportWrongKeys { get; init; }
+
+    /// <summary>
+    /// Called once for each live query, and returns the simulated duration of its batches. If it is set, queries run as in production:
+    /// they pause, skip states, and check their keys in the sweep.
+    /// </summary>
+    public Func<TimeSpan>? DrawQueryCost { get; init; }
 
     /// <summary>The highest library level of the node. A higher one imitates a later version of RxRaft.</summary>
     public int MaxLibraryLevel { get; init; } = ClusterMetadata.MaxLibraryLevel;

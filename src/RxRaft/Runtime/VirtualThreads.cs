@@ -7,7 +7,7 @@ namespace RxRaft;
 /// <summary>Runs all work of a node on one scheduler, which the node does not stop: in virtual time, or in a browser.</summary>
 internal sealed class VirtualThreads(IScheduler scheduler, RequestQueue requests) : INodeThreads
 {
-    private readonly ObserverTrampoline observers = new();
+    private readonly ObserverTrampoline observers = new(scheduler);
     private bool isFlushScheduled;
 
     public IInputQueue InputQueue => field ??= new SchedulerInputQueue(observers.MarkAsNode(Node));

@@ -127,6 +127,7 @@ internal sealed class ClientConnection : IDisposable
             var request = Handshake.Parse(Request.Parser, frame.Message);
             if (request.HasCredit) subscriptions.Grant(request.Id, request.Credit);
             else if (request.Cancel is not null) subscriptions.Remove(request.Id);
+            else if (request.Sync is not null) subscriptions.Sync(request.Id);
             else return (request, frame.Header.FrameLength);
         }
 

@@ -52,6 +52,8 @@ internal sealed class ClientSubscriptions(IEventLoop loop, Func<MessageLane<Queu
 
     public void Grant(ulong id, uint messages) => (entries.GetValueOrDefault(id).Sender as IFeedSender)?.Grant(messages);
 
+    public void Sync(ulong id) => (entries.GetValueOrDefault(id).Sender as IObservation)?.Sync();
+
     public void Remove(ulong id)
     {
         if (!entries.Remove(id, out var entry)) return;
@@ -81,10 +83,11 @@ internal sealed class ClientSubscriptions(IEventLoop loop, Func<MessageLane<Queu
     {
         if (request.Observe is { } query)
         {
-            var values = usage.Lanes.GetValueOrDefault(query.Name) ?? createLane();
+            var name = query.View is { } view ? view.Queries.FirstOrDefault()?.Name ?? "" : query.Name;
+            var values = usage.Lanes.GetValueOrDefault(name) ?? createLane();
             var target = new ValueOutput(new(values, request.Id, Cost: 0), unsentValues, RemoveLater) { Share = Weigh(BytesPerObserver) };
             var observation = scope.Handler.Observe(query, scope.Client, target);
-            if (observation.IsRight) usage.Lanes.TryAdd(query.Name, values);
+            if (observation.IsRight) usage.Lanes.TryAdd(name, values);
             return observation;
         }
 

@@ -1,7 +1,10 @@
 using System.Buffers;
+using System.Collections.Generic;
+using System.Linq;
 using System.Reactive;
 using System.Threading;
 using System.Threading.Tasks;
+using Google.Protobuf;
 using RxRaft.Wire;
 using Rejected = RxRaft.Protocol.RequestOutcome.Rejected;
 
@@ -15,10 +18,10 @@ internal sealed class QueryHandler<TState, TCommand, TResult>(
         node.Feed, node.StateMachine.StateSerializer,
         new(node.StateMachine.ResultSerializer, machine.MaxFrameBytes, node.State.Options.Limits.FeedLimit), machine.MaxFrameBytes);
 
-    private RaftQuery<TState, TState> WholeState => LazyInitializer.EnsureInitialized(
-        ref field, () => new(state => state) { ResultSerializer = node.StateMachine.StateSerializer });
+    private RaftQuery<TState, TState> WholeState =>
+        LazyInitializer.EnsureInitialized(ref field, () => RaftQuery.ForWholeState(node.StateMachine.StateSerializer));
 
-    private SharedRead FirstRead => field ??= new(ConfirmObserversAsync, node.Feed.Observers);
+    private SharedRead SharedRead => field ??= new(ConfirmObserversAsync, node.Feed.Observers);
 
     /// <inheritdoc cref="IRequestHandler.ReadAsync"/>
     public async Task<Func<Query, Reply>> ReadAsync(int count, ClientVersion client, CancellationToken cancellationToken)
@@ -36,13 +39,14 @@ internal sealed class QueryHandler<TState, TCommand, TResult>(
     {
         if (machine.FindTooOld(client) is { } tooOld) return tooOld;
 
-        var isWholeState = query.Name is "";
-        var argument = isWholeState ? default : query.Argument.Memory;
-        return (isWholeState ? WholeState : node.Queries.Find(new(query.Name, argument))).Bind(offered =>
+        var found = IsWholeState(query)
+            ? new QuerySubscription[] { new(WholeState, argument: default) }
+            : node.Queries.FindAll(GetCalls(query));
+        return found.Bind(subscriptions =>
         {
-            var sender = new ValueSender<TState, TCommand, TResult>(machine, offered.Name, client, output);
-            var subscription = new QuerySubscription(argument, sender) { MaxFrameBytes = machine.MaxFrameBytes, Share = output.Share };
-            return node.LiveQueries.Subscribe(offered, subscription, FirstRead);
+            var sender = new ValueSender<TState, TCommand, TResult>(machine, subscriptions, isView: query.View is not null, client, output);
+            var view = new LiveView(subscriptions, sender) { MaxFrameBytes = machine.MaxFrameBytes };
+            return node.LiveQueries.Subscribe(view, output.Share, SharedRead).Map(IDisposable (observation) => observation);
         });
     }
 
@@ -66,6 +70,12 @@ internal sealed class QueryHandler<TState, TCommand, TResult>(
         }
     }
 
+    private static bool IsWholeState(Query query) => query is { Name: "", View: null };
+
+    private static QueryCall[] GetCalls(Query query) => query.View is { } view ? [.. view.Queries.Select(ToCall)] : [ToCall(query)];
+
+    private static QueryCall ToCall(Query query) => new(query.Name, query.Argument.Memory);
+
     /// <summary>Makes one linearizable read. After it, every state of this node is recent enough for all earlier requests.</summary>
     private Task<RequestOutcome<bool>> ConfirmReads(int count, CancellationToken cancellationToken)
     {
@@ -88,25 +98,43 @@ internal sealed class QueryHandler<TState, TCommand, TResult>(
     {
         if (machine.FindTooOld(client) is { } tooOld) return tooOld;
 
-        var name = query.Name;
-        return name is ""
-            ? CreateReader(WholeState.BindWriter(default, node.Queries.Serializers))
-            : node.Queries.BindQuery(new(name, query.Argument.Memory)).Map(CreateReader);
+        var calls = GetCalls(query);
+        var writers = new List<(string, Action<object?, IBufferWriter<byte>>)>(calls.Length);
+        foreach (var call in calls)
+        {
+            var bound = IsWholeState(query) ? WholeState.BindWriter(default, node.Queries.Serializers) : node.Queries.BindQuery(call);
+            if (bound.Case is not Action<object?, IBufferWriter<byte>> write) return (Rejected)bound;
 
-        Func<Reply> CreateReader(Action<object?, IBufferWriter<byte>> write) => () => ReadLatest(name, write, client);
+            writers.Add((call.Name, write));
+        }
+
+        return new Func<Reply>(() => ReadLatest(writers, isView: query.View is not null, client));
     }
 
-    private Reply ReadLatest(string name, Action<object?, IBufferWriter<byte>> write, ClientVersion client)
+    private Reply ReadLatest(List<(string Name, Action<object?, IBufferWriter<byte>> Write)> queries, bool isView, ClientVersion client)
     {
         var (index, state) = node.LatestState;
         if (index == LogIndex.Zero) return new() { Retry = $"{node.Id} has applied nothing since its start" };
         if (machine.FindRejection(client) is { } rejected) return rejected.ToReply();
 
-        return machine.AnswerQuery(name, index, () =>
+        var reply = new ResultsReply(machine.CreateValue(index, ByteString.Empty), isView);
+        for (var position = 0; position < queries.Count; position++)
         {
-            var buffer = SerializationBuffer.Rent(machine.MaxFrameBytes);
-            write(state, buffer);
-            return buffer.Complete();
-        });
+            try
+            {
+                var buffer = SerializationBuffer.Rent(machine.MaxFrameBytes);
+                queries[position].Write(state, buffer);
+                if (!reply.TryAdd(position, buffer.Complete(), machine.MaxFrameBytes)) return RefuseLargeView();
+            }
+            catch (Exception failure)
+            {
+                return machine.CreateQueryFailure(queries[position].Name, failure);
+            }
+        }
+
+        return reply.Message;
     }
+
+    private Reply RefuseLargeView() => Rejections.CreateReply(RejectionCause.QueryFailed, TextFormat.Invariant(
+        $"the results of the view do not fit into MaxFrameBytes, {machine.MaxFrameBytes}: ask for less, or use Observe(view).Take(1)"));
 }

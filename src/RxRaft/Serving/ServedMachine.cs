@@ -42,20 +42,8 @@ internal sealed class ServedMachine<TState, TCommand, TResult>(RaftNode<TState, 
     public Reply CreateValue(LogIndex index, ByteString bytes) =>
         new() { Value = new() { Index = index.Value, Value_ = bytes, ClusterIdentity = ClusterIdentity } };
 
-    /// <summary>Creates the reply with the result of a query, or a rejection if that throws or is too large.</summary>
-    public Reply AnswerQuery(string name, LogIndex index, Func<ReadOnlyMemory<byte>> getResult)
-    {
-        try
-        {
-            var bytes = getResult();
-            SerializationBuffer.RequireFit(bytes.Length, maxFrameBytes);
-            return CreateValue(index, UnsafeByteOperations.UnsafeWrap(bytes));
-        }
-        catch (Exception failure)
-        {
-            return node.Queries.DescribeFailure(name, failure).ToReply();
-        }
-    }
+    /// <summary>Creates the reply for a query that has thrown, or whose result is too large.</summary>
+    public Reply CreateQueryFailure(string name, Exception failure) => node.Queries.DescribeFailure(name, failure).ToReply();
 
     /// <summary>Creates the reply for any outcome but <c>Applied</c>.</summary>
     public Reply CreateFailure<T>(RequestOutcome<T> outcome) => outcome switch

@@ -1,4 +1,6 @@
+using System.Collections.Generic;
 using System.Threading;
+using Google.Protobuf;
 using RxRaft.Wire;
 
 namespace RxRaft;
@@ -30,20 +32,40 @@ internal sealed class UnsentValues
     public void Remove(QueryValue kept) => Interlocked.Add(ref bytes, -kept.HeldBytes);
 }
 
-/// <summary>Sends the changing result of one query to a remote client. Thread-safe.</summary>
-/// <remarks>Only the latest value waits for the connection. So a slow client skips values, and needs no queue at the node.</remarks>
+/// <summary>Sends the results of one view to a remote client, and then those that change. Thread-safe.</summary>
+/// <remarks>Only the latest results wait for the connection. So a slow client skips values, and needs no queue at the node.</remarks>
+/// <param name="isView">False if the client has sent a plain query.</param>
 internal sealed class ValueSender<TState, TCommand, TResult>(
-    ServedMachine<TState, TCommand, TResult> machine, string query, ClientVersion client, ValueOutput output) : IObserver<QueryValue>
+    ServedMachine<TState, TCommand, TResult> machine, QuerySubscription[] queries, bool isView, ClientVersion client, ValueOutput output)
+    : IObserver<ViewUpdate<QueryValue>>
 {
-    private QueryValue? unsent;
-    private Fingerprint? lastSent;
+    /// <summary>A larger update is sent in several replies, so that others can come between them.</summary>
+    private const int MaxReplyBytes = 64 << 10;
+
+    private readonly Lock gate = new();
+    private ViewUpdate<QueryValue>? unsent;
+
+    // Only the writer of the lane uses these.
+    private readonly Fingerprint?[] lastSent = new Fingerprint?[queries.Length];
+    private ViewUpdate<QueryValue>? halfSent;
     private bool hasEnded;
 
-    public void OnNext(QueryValue value)
+    public void OnNext(ViewUpdate<QueryValue> value)
     {
-        var kept = output.Unsent.Add(value);
-        if (Interlocked.Exchange(ref unsent, kept) is { } skipped) output.Unsent.Remove(skipped);
-        else output.Target.Send(TakeValue);
+        lock (gate)
+        {
+            foreach (var (position, result) in value.Results)
+            {
+                if (unsent?.Results.GetValueOrDefault(position) is { } skipped) output.Unsent.Remove(skipped);
+                value.Results[position] = output.Unsent.Add(result);
+            }
+
+            var isQueued = unsent is not null;
+            unsent = unsent?.Merge(value) ?? value;
+            if (isQueued) return;
+        }
+
+        output.Target.Send(TakeReply);
     }
 
     /// <remarks>The end of the node needs no reply, because it closes the connection.</remarks>
@@ -56,18 +78,58 @@ internal sealed class ValueSender<TState, TCommand, TResult>(
 
     public void OnCompleted() { }
 
-    private Reply? TakeValue()
+    private Reply? TakeReply()
     {
-        var value = Interlocked.Exchange(ref unsent, null)!;
-        output.Unsent.Remove(value);
+        var update = halfSent;
+        if (update is null)
+            lock (gate) (update, unsent) = (unsent!, null);
 
+        var reply = hasEnded ? null : MoveResultsToReply(update);
+        halfSent = reply is { Value.HasMore: true } ? update : null;
+        if (halfSent is not null) output.Target.Send(TakeReply);
+        else Finish(update);
+        return reply;
+    }
+
+    /// <returns>Null if the client already has all these results.</returns>
+    private Reply? MoveResultsToReply(ViewUpdate<QueryValue> update)
+    {
         // Only now, because the level may rise while a query is observed.
         if (machine.FindRejection(client) is { } rejected) return End(rejected.ToReply());
-        if (hasEnded || value.Fingerprint == lastSent) return null;
+        if (update.Index is not { } index) return null;
 
-        lastSent = value.Fingerprint;
-        var reply = machine.AnswerQuery(query, value.Index, value.GetBytes);
-        return reply.Value is null ? End(reply) : reply;
+        var reply = new ResultsReply(machine.CreateValue(index, ByteString.Empty), isView);
+        foreach (var (position, value) in update.Results)
+        {
+            try
+            {
+                reply.Message.Value.HasMore = value.Fingerprint != lastSent[position] && !TryAdd(reply, position, value);
+                if (reply.Message.Value.HasMore) break;
+            }
+            catch (Exception failure)
+            {
+                return End(machine.CreateQueryFailure(queries[position].Query.Name, failure));
+            }
+
+            lastSent[position] = value.Fingerprint;
+            update.Results.Remove(position);
+            output.Unsent.Remove(value);
+        }
+
+        return reply.IsEmpty && queries is not [] ? null : reply.Message;
+    }
+
+    private bool TryAdd(ResultsReply reply, int position, QueryValue value)
+    {
+        var bytes = value.GetBytes();
+        SerializationBuffer.RequireFit(bytes.Length, machine.MaxFrameBytes);
+        return reply.TryAdd(position, bytes, Math.Min(MaxReplyBytes, machine.MaxFrameBytes));
+    }
+
+    private void Finish(ViewUpdate<QueryValue> update)
+    {
+        foreach (var dropped in update.Results.Values) output.Unsent.Remove(dropped);
+        if (update.IsSynced) output.Target.Send(() => hasEnded ? null : new() { Synced = new() });
     }
 
     private Reply? End(Reply last)

@@ -22,6 +22,8 @@
   href: outbox.md
 - name: Observables
   href: observables.md
+- name: Composing
+  href: composing.md
 - name: Many observers
   href: many-observers.md
 - name: Feed

@@ -31,7 +31,7 @@ internal sealed class SimulatedLocks : IDisposable
             Monitors[node.Id] = new(LockStateMachine.Instance, scheduler);
             Monitors[node.Id].Start(node);
             Metrics.Watch(node);
-            node.States.Subscribe(applied => Latest = applied.Index > Latest.Index ? applied : Latest, _ => { });
+            node.States.WithIndex().Subscribe(applied => Latest = applied.Index > Latest.Index ? applied : Latest, _ => { });
         });
         nodes.StartAndAwaitLeader();
     }

@@ -39,8 +39,8 @@ public sealed class AuctionTests
             cluster.Dispose();
         });
 
-        var screen = house.Observe(AuctionHouse.BestBid, Vase).CombineLatest(
-            house.Observe(AuctionHouse.Credit, Ada), (best, credit) => (best.Result.Map(bid => bid.Amount).IfNone(0), credit.Result));
+        var screen = house.Observe(AuctionHouse.BestBid.For(Vase), AuctionHouse.Credit.For(Ada))
+            .Select(((Option<Bid> Best, decimal Credit) view) => (view.Best.Map(bid => bid.Amount).IfNone(0), view.Credit));
         var seen = scheduler.Start(() => screen.Sample(TimeSpan.FromSeconds(5), scheduler), 0, 5 * Second, disposed: 60 * Second);
 
         seen.Messages.AssertEqual(

@@ -76,9 +76,9 @@ internal sealed class Journey<T>(T value, Func<T, string> show, JsonSerializerOp
         Expect($"{side} state", (await client.ReadStateAsync()).Stored!.Value);
         Expect($"{side} answer", await client.ReadAsync(answer));
         Expect($"{side} stale answer", (await client.ReadStaleAsync(answer)).Result);
-        Expect($"{side} observed answer", (await client.Observe(answer).FirstAsync()).Result);
+        Expect($"{side} observed answer", await client.Observe(answer).FirstAsync());
         ExpectText($"{side} argument", await client.ReadAsync(argument, value));
-        ExpectText($"{side} observed argument", (await client.Observe(argument, value).FirstAsync()).Result);
+        ExpectText($"{side} observed argument", await client.Observe(argument, value).FirstAsync());
         var reset = await client.ObserveChanges(filter, value).OfType<FeedItem<State, ICommand<State>, RaftResult>.Reset>().FirstAsync();
         ExpectText($"{side} filter", reset.State.Note);
 

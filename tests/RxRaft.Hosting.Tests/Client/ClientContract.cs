@@ -75,7 +75,7 @@ public abstract class ClientContract : IDisposable
         Task[] calls =
         [
             client.ProposeAsync("a"), client.ProposeInOrder(hot).ToTask(), client.ReadStaleAsync(Count), client.ForgetStreamAsync("file"),
-            client.Observe(Count).FirstAsync(count => count.Result == 2).ToTask(), client.ReadChangesAsync().FirstAsync().AsTask(),
+            client.Observe(Count).FirstAsync(count => count == 2).ToTask(), client.ReadChangesAsync().FirstAsync().AsTask(),
         ];
         hot.OnNext("b");
         hot.OnCompleted();
@@ -84,6 +84,20 @@ public abstract class ClientContract : IDisposable
 
         await Task.WhenAll(calls).WaitAsync(MaxWait);
         Assert.Equal(["a", "b"], (await client.ReadStateAsync()).Order());
+    }
+
+    [Fact]
+    public async Task Observables_from_before_the_start_apply_one_command_and_can_be_waited_for()
+    {
+        var (command, counts, shown) = (client.Propose("a"), client.Observe(Count), -1);
+        using var subscription = counts.Subscribe(count => shown = count);
+        var early = command.ToTask();
+
+        await Start();
+        await Task.WhenAll(early, command.ToTask()).WaitAsync(MaxWait);
+        await counts.WaitUntilCurrentAsync();
+
+        Assert.Equal(1, shown);
     }
 
     [Fact]
@@ -103,7 +117,7 @@ public abstract class ClientContract : IDisposable
     public async Task Latest_state_begins_with_the_current_one_and_never_goes_back()
     {
         await Start("a", "b");
-        var counts = await Record(client.States.Select(latest => latest.State.Count));
+        var counts = await Record(client.States.Select(latest => latest.Count));
 
         await client.ProposeInOrder(AsyncEnumerable.Repeat("c", 48)).ToListAsync();
         await ServingCluster.WaitUntil(() => counts.Contains(50));
@@ -116,8 +130,8 @@ public abstract class ClientContract : IDisposable
     public async Task Result_that_has_not_changed_is_not_repeated()
     {
         await Start("a1");
-        var results = await Record(client.Observe(Find, 'a').Select(latest => string.Concat(latest.Result)));
-        var counts = await Record(client.Observe(Count).Select(latest => latest.Result));
+        var results = await Record(client.Observe(Find, 'a').Select(latest => string.Concat(latest)));
+        var counts = await Record(client.Observe(Count));
 
         await client.ProposeAsync("b1");
         await ServingCluster.WaitUntil(() => counts.Contains(2));

@@ -31,8 +31,8 @@ public sealed class ClientVersionTests : IAsyncLifetime
         cluster.Start(S1, new OldShop(), OldShop.List);
         var client = cluster.Connect(new OldShop(hasStrictOptions ? JsonSerializerOptions.Strict : null));
         var observed = new ConcurrentQueue<int>();
-        var observation = client.Observe(OldShop.List).Do(value => observed.Enqueue(value.Result[0].Count))
-            .FirstAsync(value => value.Result[0].Count == 3).ToTask();
+        var observation = client.Observe(OldShop.List).Do(value => observed.Enqueue(value[0].Count))
+            .FirstAsync(value => value[0].Count == 3).ToTask();
         await WaitUntil(() => !observed.IsEmpty);
 
         await UpgradeTo(new NewShop());

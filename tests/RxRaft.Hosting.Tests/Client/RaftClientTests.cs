@@ -39,7 +39,7 @@ public sealed class RaftClientTests
         await using var cluster = new ServingCluster(3).StartAll();
         var (history, clock, gate, isOver) = (History<KeyValueCommand, Option<string>>.Empty, Stopwatch.StartNew(), new Lock(), false);
         var observed = new ConcurrentQueue<string>();
-        using var observation = cluster.Connect().Observe(GetValue, "x").Subscribe(value => observed.Enqueue(value.Result ?? ""));
+        using var observation = cluster.Connect().Observe(GetValue, "x").Subscribe(value => observed.Enqueue(value ?? ""));
         var (clients, appends) = (new[] { cluster.Connect(), cluster.Connect() }, 0);
         var callers = Task.WhenAll(Enumerable.Range(0, 4).Select(caller => Task.Run(async () =>
         {
@@ -179,7 +179,7 @@ public sealed class RaftClientTests
         relay.BreakOnlyExistingConnections();
 
         var result = client.ProposeAsync(new Append("x", "b"));
-        await cluster.Connect().Observe(GetValue, "x").FirstAsync(value => value.Result == "ab").ToTask().WaitAsync(MaxWait);
+        await cluster.Connect().Observe(GetValue, "x").FirstAsync(value => value == "ab").ToTask().WaitAsync(MaxWait);
         Assert.False(result.IsCompleted);
         relay.FirstClient!.Socket.Close();
 
@@ -359,13 +359,13 @@ public sealed class RaftClientTests
     {
         await using var cluster = new ServingCluster(1).StartAll();
         var (client, values) = (cluster.Connect(), new ConcurrentQueue<string?>());
-        var completion = client.Observe(GetValue, "x").Do(value => values.Enqueue(value.Result)).LastAsync().ToTask();
+        var completion = client.Observe(GetValue, "x").Do(values.Enqueue).LastAsync().ToTask();
         await WaitUntil(() => values.Count == 1);
 
         await client.ProposeAsync(new Put("y", "1"));
         await client.ProposeAsync(new Put("x", "2"));
         await WaitUntil(() => values.Count == 2);
-        Assert.Equal(2, (await client.States.FirstAsync()).State.Count);
+        Assert.Equal(2, (await client.States.FirstAsync()).Count);
         await client.DisposeAsync();
 
         await completion.WaitAsync(MaxWait);

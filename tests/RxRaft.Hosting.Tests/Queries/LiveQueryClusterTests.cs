@@ -6,33 +6,15 @@ using System.Reactive.Linq;
 using System.Runtime.InteropServices;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.Metrics.Testing;
-using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Testing;
-using Microsoft.Reactive.Testing;
 using RxRaft.Testing;
 using Change = RxRaft.FeedItem<RxRaft.Hosting.Queries.Wallets, RxRaft.Hosting.Queries.WalletCommand, int>;
-using IWallets = RxRaft.IRaftClient<RxRaft.Hosting.Queries.Wallets, RxRaft.Hosting.Queries.WalletCommand, int>;
 
 namespace RxRaft.Hosting.Queries;
 
 /// <summary>Observers at three hosted nodes and at a remote client, in virtual time.</summary>
-public sealed class LiveQueryClusterTests : IDisposable
+public sealed class LiveQueryClusterTests : WalletCluster
 {
-    private readonly FakeLogCollector log = new();
-    private SimulatedCluster cluster = null!;
-    private SimulatedClient client = null!;
-    private int maxLevel = 1;
-
-    private enum Mode { Simulation, Development, Production }
-
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 8)];
-
-    private NodeId Leader => cluster.Leader.Single();
-
-    private IEnumerable<string> Reports =>
-        log.GetSnapshot().Where(record => record.Id.Name == "QueryKeysWrong").Select(record => record.Message);
-
-    public void Dispose() => cluster.Dispose();
 
     [Theory, MemberData(nameof(Seeds))]
     public void Observers_agree_with_a_plain_evaluation_through_snapshots_failovers_and_a_migration(int seed)
@@ -40,22 +22,22 @@ public sealed class LiveQueryClusterTests : IDisposable
         Start(Mode.Production, seed);
         var (random, states, checks) = (new Random(seed), new Dictionary<LogIndex, Wallets>(), new List<Action>());
         var (commands, installedSnapshots) = (new SortedDictionary<LogIndex, WalletCommand>(), 0);
-        foreach (var node in cluster.Nodes) WatchNode(node);
+        foreach (var node in Cluster.Nodes) WatchNode(node);
         for (var round = 0; round < 6; round++)
         {
             WatchRemotely(random.Next(WalletMachine.Owners));
-            var victim = cluster.Nodes[random.Next(3)];
-            if (round % 2 == 0) cluster.Network.IsolateNode(victim);
+            var victim = Cluster.Nodes[random.Next(3)];
+            if (round % 2 == 0) Cluster.Network.IsolateNode(victim);
             else Restart(Leader);
             for (var batch = 0; batch < 4; batch++) Propose([.. Enumerable.Range(0, 8).Select(_ => WalletMachine.Draw(random))]);
-            cluster.Await(cluster[cluster.Leaders.Single(one => round % 2 == 1 || one != victim)].Operators.TryTakeSnapshot());
-            cluster.Network.HealAll();
+            Cluster.Await(Cluster[Cluster.Leaders.Single(one => round % 2 == 1 || one != victim)].Operators.TryTakeSnapshot());
+            Cluster.Network.HealAll();
             Advance(5);
             checks.ForEach(check => check());
         }
 
-        maxLevel = 2;
-        foreach (var node in cluster.Nodes) Restart(node, downtime: 5);
+        MaxLevel = 2;
+        foreach (var node in Cluster.Nodes) Restart(node, downtime: 5);
         Advance(10);
 
         checks.ForEach(check => check());
@@ -64,9 +46,9 @@ public sealed class LiveQueryClusterTests : IDisposable
 
         void Restart(NodeId node, int downtime = 0)
         {
-            cluster.Kill(node);
+            Cluster.Kill(node);
             Advance(downtime);
-            cluster.Restart(node);
+            Cluster.Restart(node);
             Advance(3);
             WatchNode(node);
         }
@@ -82,7 +64,7 @@ public sealed class LiveQueryClusterTests : IDisposable
             });
             foreach (var owner in Enumerable.Range(0, WalletMachine.Owners))
             {
-                var values = Collect(node.Observe(random.Next(3) == 0 ? WalletMachine.Plain : WalletMachine.Keyed, owner));
+                var values = Collect(node.Observe(random.Next(3) == 0 ? WalletMachine.Plain : WalletMachine.Keyed, owner).WithIndex());
                 checks.Add(() => Assert.Equal(
                     own.Where(one => one.Index >= values[0].Index).Select(one => (one.Index, Result: one.State.Get(owner)))
                         .ToObservable().DistinctUntilChanged(value => value.Result).ToEnumerable(),
@@ -92,13 +74,13 @@ public sealed class LiveQueryClusterTests : IDisposable
 
         void WatchRemotely(int owner)
         {
-            var values = Use(wallets => Collect(wallets.Observe(WalletMachine.Keyed, owner)));
+            var values = Use(wallets => Collect(wallets.Observe(WalletMachine.Keyed, owner).WithIndex()));
             var feed = Use(wallets => Collect(wallets.ObserveChanges(WalletMachine.Payments, owner)));
             checks.Add(() =>
             {
-                Assert.All(values, value => Assert.Equal(states[value.Index].Get(owner), value.Result));
+                Assert.All(values, value => Assert.Equal(states[value.Index].Get(owner), value.Value));
                 Assert.Equal(values.OrderBy(value => value.Index), values);
-                Assert.Equal(GetNode(Leader).LatestState.State.Get(owner), values[^1].Result);
+                Assert.Equal(GetNode(Leader).LatestState.State.Get(owner), values[^1].Value);
 
                 var start = feed.OfType<Change.Reset>().Last().Position.Index;
                 Assert.Equal(
@@ -194,11 +176,11 @@ public sealed class LiveQueryClusterTests : IDisposable
         var all = Use(wallets => Collect(Enumerable.Range(0, 5_000).Select(id => wallets.Observe(WalletMachine.Keyed, id % 2)).Merge()));
         Advance(3);
 
-        cluster.Kill(Leader);
+        Cluster.Kill(Leader);
         Propose(new Move(0, 1));
         Advance(3);
 
-        Assert.Equal(5_000, all.Count(value => value.Result != 0));
+        Assert.Equal(5_000, all.Count(value => value != 0));
     }
 
     [Fact]
@@ -207,9 +189,9 @@ public sealed class LiveQueryClusterTests : IDisposable
         Start(Mode.Production, maxObservers: 600);
         Use(wallets => Enumerable.Repeat(wallets.Observe(WalletMachine.Plain, 2), 599).Merge().Subscribe());
         var values = Observe(WalletMachine.Plain, 1);
-        var others = cluster.Nodes.Where(node => node != Leader)
+        var others = Cluster.Nodes.Where(node => node != Leader)
             .Select(node => Enumerable.Repeat(GetNode(node).States, 600).Merge().Subscribe()).ToList();
-        cluster.Kill(Leader);
+        Cluster.Kill(Leader);
         Propose(new Pay(1));
         var refused = Use(wallets => Collect(wallets.Observe(WalletMachine.Plain, 3).Materialize()));
         Advance(1);
@@ -232,60 +214,11 @@ public sealed class LiveQueryClusterTests : IDisposable
         Advance(1);
         Propose(new Pay(1));
 
-        using var metric = new MetricCollector<long>(cluster.Invoke(Leader, all => all.GetService<IMeterFactory>()), "RxRaft", name);
+        using var metric = new MetricCollector<long>(Cluster.Invoke(Leader, all => all.GetService<IMeterFactory>()), "RxRaft", name);
         metric.RecordObservableInstruments();
 
         Assert.Equal((expected, "plain"), (metric.LastMeasurement!.Value, metric.LastMeasurement.Tags["rxraft.query.name"]));
     }
-
-    private static List<T> Collect<T>(IObservable<T> source)
-    {
-        var items = new List<T>();
-        source.Subscribe(items.Add);
-        return items;
-    }
-
-    private void Start(Mode mode, int seed = 1, RaftQuery[]? queries = null, int maxObservers = 10_000)
-    {
-        var options = SimulatedClusterOptions.Create(nodes: 3, (ulong)seed).WithServices((_, services) => services
-            .AddLogging(logging => logging.AddProvider(new FakeLoggerProvider(log)))
-            .AddRaft(_ => { }, new WalletMachine(maxLevel)).ServeClients(queries ?? WalletMachine.Queries),
-            failOnExceptions: queries is null);
-        cluster = new(options with { CheckDeterminism = false, CustomizeNode = Customize }, new TestScheduler());
-        cluster.Start();
-        client = cluster.AddClient("web", (IServiceCollection services) => services.AddRaftClient(_ => { }, new WalletMachine(2)));
-        Advance(5);
-
-        RaftNodeOptions Customize(RaftNodeOptions node) => node with
-        {
-            CheckDeterminism = mode == Mode.Development,
-            Simulation = mode == Mode.Simulation ? node.Simulation : node.Simulation with { ReportWrongKeys = null },
-            Protocol = node.Protocol with
-            {
-                Limits = new() { MaxObservers = maxObservers },
-                Snapshots = new() { TrailingEntries = 1, MaxCatchUpBytes = 1 },
-            },
-        };
-    }
-
-    private RaftNode<Wallets, WalletCommand, int> GetNode(NodeId node) => cluster.GetNode<Wallets, WalletCommand, int>(node);
-
-    private T Use<T>(Func<IWallets, T> call) => cluster.Invoke(client, services => call(services.GetRequiredService<IWallets>()));
-
-    private List<long> Observe(RaftQuery<Wallets, int, long> query, int owner)
-    {
-        var values = Use(wallets => Collect(wallets.Observe(query, owner).Select(value => value.Result)));
-        Advance(0.2);
-        return values;
-    }
-
-    private void Propose(params WalletCommand[] commands)
-    {
-        foreach (var result in Use(wallets => commands.Select(command => wallets.ProposeAsync(command)).ToList())) cluster.Await(result);
-        Advance(0.1);
-    }
-
-    private void Advance(double seconds) => cluster.RunFor(TimeSpan.FromSeconds(seconds));
 
     private sealed class TrackingSerializer : ISerializer<string>
     {

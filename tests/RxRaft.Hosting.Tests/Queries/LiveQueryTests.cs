@@ -40,6 +40,19 @@ public sealed class LiveQueryTests : IDisposable
     }
 
     [Fact]
+    public void Views_and_single_observers_share_one_evaluation_for_the_keys_of_a_command()
+    {
+        var keyed = WalletMachine.AddKeys(balance);
+        node.Observe(keyed.ForEach(1, 2, 3)).Subscribe();
+        node.Observe(keyed.For(2), WalletMachine.Plain.For(2)).Subscribe();
+        Observe(keyed, 2);
+
+        Propose(new Pay(2));
+
+        Assert.Equal([2], runs);
+    }
+
+    [Fact]
     public void State_that_is_the_same_object_runs_no_query()
     {
         Observe(balance, 1);
@@ -93,19 +106,11 @@ public sealed class LiveQueryTests : IDisposable
         Assert.Equal([7, 8, 9], runs);
     }
 
-    [Theory]
-    [InlineData("command")]
-    [InlineData("result")]
-    [InlineData("states")]
-    public void Key_may_be_a_piece_of_the_argument(string source)
+    [Fact]
+    public void Key_may_be_a_piece_of_the_argument()
     {
-        var plain = new RaftQuery<Wallets, (int Owner, int Page), long>("pages", (all, page) => Read(all, page.Owner));
-        var pages = source switch
-        {
-            "command" => plain.ChangedBy((Pay pay) => [pay.Owner], keyOf: page => page.Owner),
-            "result" => plain.ChangedBy((Pay pay, int _) => [pay.Owner], keyOf: page => page.Owner),
-            _ => plain.ChangedBy((Wallets _, Wallets after) => after.Balances.Keys, keyOf: page => page.Owner),
-        };
+        var pages = new RaftQuery<Wallets, (int Owner, int Page), long>("pages", (all, page) => Read(all, page.Owner))
+            .ChangedBy((Pay pay) => [pay.Owner], keyOf: page => page.Owner);
         foreach (var page in new[] { (1, 1), (1, 2), (2, 1) }) Observe(pages, page);
 
         Propose(new Pay(1));
@@ -278,7 +283,7 @@ public sealed class LiveQueryTests : IDisposable
     private List<T> Observe<TArgument, T>(RaftQuery<Wallets, TArgument, T> query, TArgument argument)
     {
         var values = new List<T>();
-        node.Observe(query, argument).Subscribe(value => values.Add(value.Result), error => errors.Add((RaftRequestException)error));
+        node.Observe(query, argument).Subscribe(values.Add, error => errors.Add((RaftRequestException)error));
         Advance(10);
         runs.Clear();
         return values;

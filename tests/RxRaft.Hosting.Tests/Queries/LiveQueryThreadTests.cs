@@ -13,17 +13,17 @@ public sealed class LiveQueryThreadTests
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public async Task Query_that_blocks_delays_no_command_and_no_other_query()
+    public async Task Query_that_blocks_delays_no_command_and_no_other_query_of_its_view()
     {
         await using var node = WalletMachine.StartNode(scheduler: null);
         var (entered, released) = (new TaskCompletionSource(), new TaskCompletionSource());
         var blocking = new RaftQuery<Wallets, bool>("blocking", _ => Block(entered, released.Task));
-        using var blocked = node.Observe(blocking).Subscribe();
+        using var blocked = node.Observe(blocking, WalletMachine.Plain.For(1)).Subscribe();
         await entered.Task.WaitAsync(MaxWait);
 
         await node.ProposeAsync(new Pay(1));
 
-        Assert.Equal(1, (await node.Observe(WalletMachine.Plain, 1).FirstAsync().Timeout(MaxWait)).Result);
+        Assert.Equal(1, await node.Observe(WalletMachine.Plain, 1).FirstAsync().Timeout(MaxWait));
         released.SetResult();
     }
 
@@ -36,7 +36,8 @@ public sealed class LiveQueryThreadTests
         await using var node = WalletMachine.StartNode(scheduler: null, new() { MaxFeedCommands = window });
         var (entered, released) = (new TaskCompletionSource(), new TaskCompletionSource());
         var query = WalletMachine.AddKeys(new("balance", (all, id) => id < 0 && Block(entered, released.Task) ? 0 : all.Get(id)));
-        var (early, late) = (node.Observe(query, 1).Replay().AutoConnect(0), node.Observe(query, 2).Replay().AutoConnect(0));
+        var early = node.Observe(query, 1).WithIndex().Replay().AutoConnect(0);
+        var late = node.Observe(query, 2).WithIndex().Replay().AutoConnect(0);
         await early.Zip(late).FirstAsync().Timeout(MaxWait);
         using var blocked = node.Observe(query, -1).Subscribe();
         await entered.Task.WaitAsync(MaxWait);
@@ -44,10 +45,10 @@ public sealed class LiveQueryThreadTests
         await node.ProposeAsync(new Pay(1));
         await Task.WhenAll(Enumerable.Range(0, count).Select(_ => node.ProposeAsync(new Pay(2))));
         released.SetResult();
-        var last = await late.FirstAsync(value => value.Result == count).Timeout(MaxWait);
+        var last = await late.FirstAsync(value => value.Value == count).Timeout(MaxWait);
         await node.ProposeAsync(new Pay(2));        // so a value from the sweep would have a later index
 
-        Assert.True((await early.FirstAsync(value => value.Result == 1).Timeout(MaxWait)).Index <= last.Index);
+        Assert.True((await early.FirstAsync(value => value.Value == 1).Timeout(MaxWait)).Index <= last.Index);
     }
 
     [Fact]
@@ -65,6 +66,47 @@ public sealed class LiveQueryThreadTests
         }));
 
         Assert.All(await received.WaitAsync(MaxWait), amounts => Assert.Equal(Enumerable.Range(0, Rounds), amounts));
+    }
+
+    [Fact]
+    public async Task Views_keep_their_total_while_queries_and_subscribers_skip_states()
+    {
+        await using var node = WalletMachine.StartNode(scheduler: null);
+        var (wrongTotals, latest) = (0, 0L);
+        var view = node.Observe(WalletMachine.Keyed.ForEach(1, 2, 3, 4), WalletMachine.Plain.For(0));
+        using var subscription = view.Subscribe(value =>
+        {
+            if (value.Item1.Sum() + value.Item2 != 0) wrongTotals++;
+            latest = value.Item2;
+        });
+
+        await Task.WhenAll(Enumerable.Range(0, 20).Select(async caller =>
+        {
+            for (var round = 0; round < 500; round++) await node.ProposeAsync(new Move(1 + caller % 4, 0));
+        }));
+        await view.WaitUntilCurrentAsync();
+
+        Assert.Equal((0, 10_000), (wrongTotals, latest));
+    }
+
+    [Fact]
+    public async Task Blocked_subscriber_of_CombineLatest_takes_few_threads_and_delays_no_other_observer()
+    {
+        const int Sources = 400;
+        await using var node = WalletMachine.StartNode(scheduler: null);
+        var (entered, released, deliveries) = (new TaskCompletionSource(), new TaskCompletionSource(), 0);
+        var balances = node.Observe(WalletMachine.Plain, 1);
+        using var combined = Enumerable.Repeat(balances.Do(balance => Interlocked.Add(ref deliveries, (int)balance)), Sources)
+            .CombineLatest().Where(all => all.Contains(1)).Subscribe(_ => Block(entered, released.Task));
+        await balances.WaitUntilCurrentAsync();
+
+        await node.ProposeAsync(new Pay(1));
+        await entered.Task.WaitAsync(MaxWait);
+        await balances.FirstAsync().Timeout(MaxWait);
+        var blockedThreads = Volatile.Read(ref deliveries);
+        released.SetResult();
+
+        Assert.InRange(blockedThreads, 1, 4);
     }
 
     private static bool Block(TaskCompletionSource entered, Task released)

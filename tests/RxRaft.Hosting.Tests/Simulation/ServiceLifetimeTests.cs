@@ -241,7 +241,7 @@ public sealed class ServiceLifetimeTests
     {
         using var test = new ServiceCluster(nodes: 1, background: service =>
         {
-            service.Node.States.Where(applied => applied.State > 0).Subscribe(_ => throw new FormatException("out of paper"));
+            service.Node.States.Where(state => state > 0).Subscribe(_ => throw new FormatException("out of paper"));
             return service.Node.ProposeAsync(1);
         });
 

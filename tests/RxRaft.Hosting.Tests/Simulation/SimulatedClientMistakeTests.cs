@@ -113,7 +113,7 @@ public sealed class SimulatedClientMistakeTests : IDisposable
 
         IObservable<int> Select(IRaftClient<int, int, int> counter) => stream switch
         {
-            "Observe" => counter.Observe(Total).Select(total => total.Result),
+            "Observe" => counter.Observe(Total),
             "Changes" => counter.ObserveChanges().Select(_ => 0),
             _ => counter.ProposeInOrder(Observable.Return(1)),
         };

@@ -45,7 +45,7 @@ public sealed class SimulatedClientTests : IDisposable
             [
                 await counter.ProposeAsync(1),
                 await counter.ReadAsync(Total),
-                (await counter.Observe(Total).FirstAsync()).Result,
+                await counter.Observe(Total).FirstAsync(),
                 .. await counter.ProposeResumable("numbers", _ => AsyncEnumerable.Range(2, 2)).ToListAsync(),
                 await counter.ReadStateAsync().ConfigureAwait(false),
                 (await counter.ReadStaleAsync(Total)).Result,

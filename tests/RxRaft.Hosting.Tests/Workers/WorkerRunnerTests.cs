@@ -173,6 +173,8 @@ public sealed class WorkerRunnerTests : ReactiveTest, IWorkerConnection, IDispos
     {
         public override bool IsConcurrent => false;
 
+        public override IScheduler Timer => scheduler;
+
         public override void Run(Action action) => scheduler.Schedule(action);
     }
 }

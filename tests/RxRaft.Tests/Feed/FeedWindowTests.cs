@@ -1,5 +1,6 @@
 using System.Collections.Generic;
 using System.Linq;
+using System.Reactive.Concurrency;
 using System.Threading;
 using System.Threading.Tasks;
 
@@ -79,7 +80,7 @@ public sealed class FeedWindowTests
         for (var round = 0; round < 50; round++)
         {
             var window = new FeedWindow<int, ulong>(0, new());
-            var observers = new ObserverTrampoline();
+            var observers = new ObserverTrampoline(Scheduler.Immediate);
             var indexes = new List<int>();
             var writer = new Thread(() =>
             {

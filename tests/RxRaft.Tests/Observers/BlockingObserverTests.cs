@@ -20,7 +20,7 @@ public sealed class BlockingObserverTests : IDisposable
     public async Task Code_after_an_await_of_a_stream_can_wait_for_the_node()
     {
         await using var node = await StartLeader();
-        var applied = WaitAndPropose(node.States.FirstAsync(applied => applied.State > 0));
+        var applied = WaitAndPropose(node.States.FirstAsync(state => state > 0));
         var status = WaitAndPropose(node.StatusChanges.Skip(1).FirstAsync());
 
         await node.ProposeAsync(1).WaitAsync(MaxWait);
@@ -37,7 +37,7 @@ public sealed class BlockingObserverTests : IDisposable
         using var isAnswered = new ManualResetEventSlim();
         var stream = Task.Run(() => node.ProposeInOrder(Enumerable.Repeat(1, 2_000).ToAsyncEnumerable())
             .CountAsync(_ => !isAnswered.Wait(TimeSpan.FromMilliseconds(4))).AsTask());     // slow, but never long enough for a stall
-        await node.States.FirstAsync(applied => applied.State > 1).ToTask().WaitAsync(MaxWait);
+        await node.States.FirstAsync(state => state > 1).ToTask().WaitAsync(MaxWait);
 
         await node.ProposeAsync(1).WaitAsync(MaxWait);
         isAnswered.Set();
@@ -72,9 +72,9 @@ public sealed class BlockingObserverTests : IDisposable
     public async Task Blocked_observer_of_states_delays_no_client_or_observer_and_then_gets_the_latest_state()
     {
         await using var node = await StartLeader();
-        var blocked = node.States.Do(_ => work.Run()).FirstAsync(applied => applied.State == 100).ToTask();
+        var blocked = node.States.Do(_ => work.Run()).FirstAsync(state => state == 100).ToTask();
         await Task.Run(work.WaitUntilStarted);
-        var other = node.States.FirstAsync(applied => applied.State == 100).ToTask();
+        var other = node.States.FirstAsync(state => state == 100).ToTask();
 
         for (var n = 0; n < 100; n++) await node.ProposeAsync(1).WaitAsync(MaxWait);
         await other.WaitAsync(MaxWait);
@@ -95,7 +95,7 @@ public sealed class BlockingObserverTests : IDisposable
         {
             while (!stop.IsCancellationRequested) await node.ProposeAsync(1);
         });
-        await node.States.FirstAsync(applied => applied.State > 10).Timeout(MaxWait).ToTask();
+        await node.States.FirstAsync(state => state > 10).Timeout(MaxWait).ToTask();
         var stream = name == nameof(node.States) ? node.States.Select(_ => 0) : node.ObserveTransitions().Select(_ => 0);
 
         try

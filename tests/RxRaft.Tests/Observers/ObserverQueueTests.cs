@@ -1,5 +1,6 @@
 using System.Collections.Generic;
 using System.Reactive;
+using System.Reactive.Concurrency;
 
 namespace RxRaft.Tests;
 
@@ -125,6 +126,8 @@ public sealed class ObserverQueueTests
         public override long TickCount => Milliseconds;
 
         public override bool IsConcurrent => true;
+
+        public override IScheduler Timer => throw new NotSupportedException();
 
         public override void Run(Action action)
         {

@@ -28,7 +28,7 @@ public sealed class SharedThreadsTests
     [InlineData(true, 20)]
     public void Paced_work_takes_a_third_of_the_time_unless_it_is_exempt(bool isExempt, double period)
     {
-        var (paced, starts) = (new PacedScheduler(new OneThread(clock), clock, () => new(Elapsed)), new List<double>());
+        var (paced, starts) = (new PacedScheduler(new OneThread(clock), () => new(Elapsed)), new List<double>());
 
         paced.Run(Work);
         clock.Start();
@@ -47,6 +47,8 @@ public sealed class SharedThreadsTests
     private sealed class OneThread(IScheduler clock) : ObserverScheduler
     {
         public override bool IsConcurrent => true;
+
+        public override IScheduler Timer => clock;
 
         public override void Run(Action action) => clock.Schedule(action);
     }

@@ -191,7 +191,7 @@ public sealed class CommandProposerTests
 
         Assert.Throws<ArgumentNullException>("command", () => { _ = cluster.Leader.ProposeAsync(null!); });
         Assert.Throws<ArgumentNullException>("command", () => { _ = cluster.Leader.TryProposeAsync(null!); });
-        Assert.Throws<ArgumentNullException>("read", () => { _ = cluster.Leader.ReadAsync<int>(null!); });
+        Assert.Throws<ArgumentNullException>("read", () => { _ = cluster.Leader.ReadAsync<int>(read: null!); });
         Assert.Throws<ArgumentNullException>("change", () => { _ = cluster.Leader.ChangeMembershipAsync(null!); });
         Assert.Throws<ArgumentNullException>("work", () => { _ = cluster.Leader.RunWhileLeaderAsync(null!, CancellationToken.None); });
     }

@@ -132,7 +132,7 @@ public sealed class NodeStatesTests
         await node.DisposeAsync();
 
         var events = new List<string>();
-        node.States.Subscribe(applied => events.AddRange(applied.State), () => events.Add("completed"));
+        node.States.Subscribe(state => events.AddRange(state), () => events.Add("completed"));
 
         Assert.Equal(["completed"], events);
     }
@@ -142,7 +142,7 @@ public sealed class NodeStatesTests
     {
         var cluster = ThreeNodeCluster.StartWithLeader();
         var (node, calls) = (cluster.Follower, 0);
-        using var faulty = node.States.Where(applied => applied.State.Count > 0)
+        using var faulty = node.States.Where(state => state.Count > 0)
             .Subscribe(_ => throw new InvalidOperationException($"call {++calls}"));
         var states = ObserveStates(node);
 
@@ -237,7 +237,7 @@ public sealed class NodeStatesTests
     private static List<(LogIndex Index, Arr<string> State)> ObserveStates(RaftNode<Arr<string>, string, int> node)
     {
         var states = new List<(LogIndex, Arr<string>)>();
-        node.States.Subscribe(states.Add, _ => { });
+        node.States.WithIndex().Subscribe(states.Add, _ => { });
         return states;
     }
 }

@@ -73,7 +73,7 @@ public sealed class SlowStateMachineTests : IAsyncLifetime
         for (var n = 0; n < 300; n++) await nodes[n % 3].ProposeAsync(1).WaitAsync(MaxWait);
         var leader = nodes.Single(node => node.State.Role is Role.Leader);
         var follower = nodes.First(node => node != leader);
-        using var faulty = leader.States.Where(applied => applied.State > 300).Subscribe(_ => throw new InvalidOperationException());
+        using var faulty = leader.States.Where(state => state > 300).Subscribe(_ => throw new InvalidOperationException());
         _ = Task.Run(() => leader.ReadAsync(state =>
         {
             stateMachine.SlowCommand.Run();

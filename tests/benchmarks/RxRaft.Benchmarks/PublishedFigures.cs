@@ -11,9 +11,9 @@ internal static class PublishedFigures
 {
     private const string Folder = "src/docs/internals", Page = $"{Folder}/benchmarks.md", FrontPage = "README.md";
 
-    /// <summary>Each is printed by the benchmark with its name, except that <c>growth</c> prints two.</summary>
+    /// <summary>Each is printed by the benchmark with its name, except that <c>growth</c> prints three.</summary>
     private static readonly string[] Sections =
-        ["service", "state", "keys", "failover", "feed", "growth", "coordination", "locks", "workers"];
+        ["service", "state", "keys", "failover", "feed", "growth", "views", "coordination", "locks", "workers"];
 
     private static readonly Cli.Option<int?> RepsOption =
         CommandOptions.CreateNumber<int>("--reps", "Runs of each system, as deployed and at full speed (3).");
@@ -53,6 +53,7 @@ internal static class PublishedFigures
             {
                 "service" => [name, "--reps", $"{turns}"],
                 "growth" => [name, "--reps", $"{turns}", "--plot", $"{Folder}/growth.svg", "--only", "observers", "failover"],
+                "views" => ["growth", "--reps", $"{turns}", "--only", name],
                 "coordination" => ["growth", "--reps", $"{turns}", "--only", .. CoordinationCosts.Names, "limits"],
                 _ => [name],
             };

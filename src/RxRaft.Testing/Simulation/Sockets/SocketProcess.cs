@@ -131,6 +131,8 @@ internal sealed class SocketProcess(SimulatedSockets world, IPAddress host, ISch
     {
         public override bool IsConcurrent => false;
 
+        public override IScheduler Timer => process.scheduler;
+
         public override long TickCount => (long)process.clock.Elapsed.TotalMilliseconds;
 
         public override void Run(Action action) => process.scheduler.Schedule(() =>

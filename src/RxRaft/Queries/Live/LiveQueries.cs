@@ -1,8 +1,8 @@
 using System.Collections.Generic;
 using System.Diagnostics.CodeAnalysis;
+using System.Linq;
 using System.Reactive.Concurrency;
 using System.Reactive.Disposables;
-using System.Reactive.Linq;
 using System.Reactive.Subjects;
 using System.Threading;
 
@@ -23,7 +23,7 @@ internal sealed record LiveQueryServices<TState, TCommand, TResult>(
 
 /// <summary>The local and remote observers of one state machine at a node, grouped by their queries. Thread-safe.</summary>
 /// <remarks>The thread that applies commands hands over one state, however many queries and observers there are.</remarks>
-[SuppressMessage("Design", "CA1001", Justification = "The subject ends with the node")]
+[SuppressMessage("Design", "CA1001", Justification = "The subjects end with the node")]
 internal sealed class LiveQueries<TState, TCommand, TResult>
 {
     /// <summary>A node that serves no clients accepts queries with any names, and metrics must not grow with them.</summary>
@@ -33,20 +33,19 @@ internal sealed class LiveQueries<TState, TCommand, TResult>
     private readonly LiveQueryServices<TState, TCommand, TResult> services;
     private readonly SharedLimit observers;
     private readonly Subject<AppliedState<TState>> states = new();
+    private readonly ReplaySubject<Exception?> ended = new(bufferSize: 1);
     private readonly Dictionary<RaftQuery, LiveQuery<TState, TCommand, TResult>> queries = new(ReferenceEqualityComparer.Instance);
     private readonly Dictionary<string, QueryCounters> counters = [];
+    private readonly ViewRounds<TState> rounds;
     private volatile bool hasQueries;
     private bool hasEnded;
 
     public LiveQueries(LiveQueryServices<TState, TCommand, TResult> services, int maxObservers)
     {
         (this.services, observers) = (services, new(maxObservers));
-
-        // Real threads may offer their states in any order. In virtual time, observers get every state.
         var scheduler = services.CreateScheduler();
-        states.DeliverLatestOn(scheduler)
-            .Select(offered => scheduler.IsConcurrent ? services.Window.Current : offered)
-            .Subscribe(Distribute, EndQueries, () => EndQueries(reason: null));
+        rounds = new(() => services.Window.Current, skipsStates: scheduler.IsConcurrent, Wake);
+        states.DeliverLatestOn(scheduler).Subscribe(Distribute, EndQueries, () => EndQueries(reason: null));
     }
 
     /// <summary>Schedules an update of all queries, with the latest state and their queued subscriptions.</summary>
@@ -68,33 +67,33 @@ internal sealed class LiveQueries<TState, TCommand, TResult>
         lock (gate) return [.. counters];
     }
 
-    /// <summary>Gives an observer the result after a linearizable read, and then its changes.</summary>
+    /// <summary>Gives an observer its results after a linearizable read, and then their changes.</summary>
+    /// <param name="share">What the view would take of the limit if it had one query. Each further one adds 1.</param>
     /// <returns>The subscription, which counts against the limit until it is disposed of.</returns>
-    public Either<RequestOutcome.Rejected, IDisposable> Subscribe(RaftQuery query, QuerySubscription subscription, SharedRead read)
+    public Either<RequestOutcome.Rejected, IObservation> Subscribe(LiveView view, Share share, SharedRead read)
     {
-        if (TryCountObserver(query, subscription.Share) is not { } counted)
-            return new RequestOutcome.Rejected(RejectionCause.TooManySubscribers, TextFormat.Invariant(
-                $"{services.Table.Node} has {observers.Limit} observers, {observers.DescribeLargest()}: ")
+        var size = Math.Max(1, view.Subscriptions.Length);
+        share = share with { Amount = share.Amount + size - 1 };
+        if (!observers.TryTake(share))
+        {
+            var problem = size == 1
+                ? TextFormat.Invariant($"has {observers.Limit} observers")
+                : TextFormat.Invariant($"accepts {observers.Limit} observers, which leaves no room for a view of {share.Amount}");
+            return new RequestOutcome.Rejected(RejectionCause.TooManySubscribers,
+                $"{services.Table.Node} {problem}, {observers.DescribeLargest()}: "
                 + "dispose of unused subscriptions, or raise Limits:MaxObservers");
+        }
 
-        var joined = new SingleAssignmentDisposable();
-        var wait = read.Join(outcome => outcome.Accept(
-            _ => joined.Disposable = Join(query, subscription), subscription.Observer.OnError, subscription.Observer.OnCompleted));
-        return Right<IDisposable>(StableCompositeDisposable.Create(counted, StableCompositeDisposable.Create(wait, joined)));
+        Count(view, change: 1);
+        var observation = new Observation(this, view, share, read);
+        observation.Start();
+        return observation;
     }
 
-    private IDisposable? TryCountObserver(RaftQuery query, Share share)
+    private void Count(LiveView view, int change)
     {
-        if (!observers.TryTake(share)) return null;
-
-        QueryCounters own;
-        lock (gate) own = FindCounters(query);
-        own.AddObservers(1);
-        return Disposable.Create((Limit: observers, Share: share, Counters: own), static counted =>
-        {
-            counted.Limit.Return(counted.Share);
-            counted.Counters.AddObservers(-1);
-        });
+        lock (gate)
+            foreach (var subscription in view.Subscriptions) FindCounters(subscription.Query).AddObservers(change);
     }
 
     private QueryCounters FindCounters(RaftQuery query)
@@ -103,20 +102,10 @@ internal sealed class LiveQueries<TState, TCommand, TResult>
         return counters.GetValueOrDefault(name) ?? (counters[name] = new());
     }
 
-    private IDisposable Join(RaftQuery query, QuerySubscription subscription)
-    {
-        subscription.FirstIndex = services.Window.Latest.Entry.Index;
-        IDisposable? joined;
-        lock (gate) joined = hasEnded ? null : FindQuery(query).Add(subscription);
-
-        Wake();
-        return joined ?? states.Subscribe(_ => { }, subscription.Observer.OnError, subscription.Observer.OnCompleted);
-    }
-
     private LiveQuery<TState, TCommand, TResult> FindQuery(RaftQuery query)
     {
         hasQueries = true;
-        return queries.GetValueOrDefault(query) ?? (queries[query] = new(query, services, FindCounters(query), Wake));
+        return queries.GetValueOrDefault(query) ?? (queries[query] = new(query, services, FindCounters(query), rounds, Wake));
     }
 
     private void Distribute(AppliedState<TState> state)
@@ -136,8 +125,96 @@ internal sealed class LiveQueries<TState, TCommand, TResult>
     private void EndQueries(Exception? reason)
     {
         lock (gate) hasEnded = true;
+        ended.OnNext(reason);
         foreach (var query in queries.Values)
             if (reason is null) query.States.OnCompleted();
             else query.States.OnError(reason);
+    }
+
+    /// <summary>The life of one view at this node. The lock of the owner protects its fields.</summary>
+    private sealed class Observation(LiveQueries<TState, TCommand, TResult> owner, LiveView view, Share share, SharedRead read)
+        : IObservation
+    {
+        private IDisposable? firstRead, laterRead;
+        private IDisposable[]? joined;
+        private ViewRounds<TState>.Group? group;        // a single query gets one only for a sync
+        private SerialDisposable? nodeEnd;
+        private bool isDisposed;
+
+        public void Start() => firstRead = Read(isSync: false);
+
+        public void Sync()
+        {
+            if (view.TryBeginSync()) laterRead = Read(isSync: true);
+        }
+
+        public void Dispose()
+        {
+            lock (owner.gate)
+            {
+                if (isDisposed) return;
+
+                isDisposed = true;
+                if (group is not null) owner.rounds.Leave(group, view);
+            }
+
+            owner.observers.Return(share);
+            owner.Count(view, change: -1);
+            firstRead?.Dispose();
+            laterRead?.Dispose();
+            nodeEnd?.Dispose();
+            foreach (var subscription in joined ?? []) subscription.Dispose();
+        }
+
+        private IDisposable Read(bool isSync) => read.Join(outcome =>
+        {
+            if (outcome.HasValue) OnCurrent(isSync);
+            else view.End(outcome.Exception);
+        });
+
+        /// <remarks>The outcome of a sync may overtake that of the first read. Then it serves for both.</remarks>
+        private void OnCurrent(bool isSync)
+        {
+            lock (owner.gate)
+            {
+                if (isDisposed) return;
+
+                if (owner.hasEnded || view.Subscriptions is []) nodeEnd ??= new();
+                else Join(isSync);
+            }
+
+            if (nodeEnd is null) owner.Wake();
+            else AnswerWithoutQueries(isSync);
+        }
+
+        private void Join(bool isSync)
+        {
+            if (isSync || view.Subscriptions.Length > 1)
+                group ??= owner.rounds.Join([.. view.Subscriptions.Select(subscription => owner.FindQuery(subscription.Query))]);
+            if (joined is null)
+            {
+                view.FirstIndex = owner.services.Window.Latest.Entry.Index;
+                joined = System.Array.ConvertAll(view.Subscriptions, Add);
+            }
+
+            if (group is not null) owner.rounds.Request(group, isSync ? view : null);
+        }
+
+        private IDisposable Add(QuerySubscription subscription)
+        {
+            var query = owner.FindQuery(subscription.Query);
+            if (view.Subscriptions.Length > 1) subscription.Buffer = group!.Members[query].Buffer;
+            return query.Add(subscription);
+        }
+
+        /// <summary>Serves an empty view, or ends one whose node has stopped.</summary>
+        private void AnswerWithoutQueries(bool isSync)
+        {
+            nodeEnd!.Disposable = owner.ended.Subscribe(view.End);
+            if (view.Subscriptions is not []) return;
+
+            view.Publish(owner.services.Window.Latest.Entry.Index);
+            if (isSync) view.ConfirmSync();
+        }
     }
 }

@@ -7,17 +7,21 @@ using System.Threading;
 
 namespace RxRaft;
 
+/// <summary>A <see cref="LiveQuery{TState, TCommand, TResult}"/> of any types.</summary>
+internal interface ILiveQuery;
+
 /// <summary>The observers of one query, grouped by their arguments. It runs the query once for each group that may have changed.</summary>
 /// <remarks>
 /// It takes one state at a time, on its own scheduler, so a slow query delays no other. Other threads only queue subscriptions and
 /// their disposals.
 /// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "The subject holds no resources")]
-internal sealed class LiveQuery<TState, TCommand, TResult>
+internal sealed class LiveQuery<TState, TCommand, TResult> : ILiveQuery
 {
     private readonly RaftQuery query;
     private readonly LiveQueryServices<TState, TCommand, TResult> services;
     private readonly QueryCounters counters;
+    private readonly ViewRounds<TState> rounds;
     private readonly Action wake;
     private readonly Subject<AppliedState<TState>> states = new();
     private readonly Dictionary<Fingerprint, LiveResult> results = [];
@@ -34,14 +38,15 @@ internal sealed class LiveQuery<TState, TCommand, TResult>
     private int subscriptionCount;          // includes those that are leaving
 
     /// <param name="wake">Asks for the latest state once more.</param>
-    public LiveQuery(RaftQuery query, LiveQueryServices<TState, TCommand, TResult> services, QueryCounters counters, Action wake)
+    public LiveQuery(
+        RaftQuery query, LiveQueryServices<TState, TCommand, TResult> services, QueryCounters counters, ViewRounds<TState> rounds,
+        Action wake)
     {
-        (this.query, this.services, this.counters, this.wake) = (query, services, counters, wake);
+        (this.query, this.services, this.counters, this.rounds, this.wake) = (query, services, counters, rounds, wake);
         keys = query.Rules is [] ? null : new(query, services);
         sweep = new(results.Values, services.Timers, services.Now, wake);
         scheduler = services.CreateScheduler();
-        states.DeliverLatestOn(scheduler)
-            .Subscribe(Update, reason => End(observer => observer.OnError(reason)), () => End(observer => observer.OnCompleted()));
+        states.DeliverLatestOn(scheduler).Subscribe(Update, End, () => End(reason: null));
     }
 
     public IObserver<AppliedState<TState>> States => states;
@@ -61,7 +66,7 @@ internal sealed class LiveQuery<TState, TCommand, TResult>
 
     private static void Publish(IEnumerable<QuerySubscription> subscriptions, QueryValue value)
     {
-        foreach (var subscription in subscriptions) subscription.Observer.OnNext(value);
+        foreach (var subscription in subscriptions) subscription.Publish(value);
     }
 
     private void Leave(LinkedListNode<QuerySubscription> entry)
@@ -79,23 +84,42 @@ internal sealed class LiveQuery<TState, TCommand, TResult>
         wake();
     }
 
-    private void Update(AppliedState<TState> next)
+    private void Update(AppliedState<TState> offered)
     {
-        var (before, start) = (current, services.Now());
-        (current, boxedState, evaluations) = (next, next.State, 0);
-
+        var start = services.Now();
+        evaluations = 0;
+        var (next, due) = rounds.Take(this, offered);
         RemoveLeavers();
+        for (var i = 0; i < due.Length; i++)
+        {
+            if (i == 0 || due[i].State.Version != current.Version) MoveTo(due[i].State);
+            rounds.Finish(this, due[i]);
+        }
+
+        if (due is [] || next.Version != current.Version) MoveTo(next);
+
+        var evaluationsWithoutSweep = evaluations;      // with it, the metric would suggest that keys save nothing
+        foreach (var result in sweep.TakeDue())
+            if (Refresh(result)) OnCorrected(result);
+
+        counters.AddWork(evaluationsWithoutSweep, services.Now() - start);
+    }
+
+    private void MoveTo(AppliedState<TState> next)
+    {
+        var before = current;
+        (current, boxedState) = (next, next.State);
         if (next.Epoch != before.Epoch) RefreshAll(repeatsValues: true);        // so that old clients learn of a new feature level
         else if (results.Count > 0 && !SameValue.IsSameState(before.State, next.State)) RefreshChanged(before);
 
         (scheduler as PacedScheduler)?.EndPacedWork();
         AddJoiners();
+    }
 
-        var evaluationsWithoutSweep = evaluations;      // with it, the metric would suggest that keys save nothing
-        foreach (var result in sweep.TakeDue())
-            if (Refresh(result)) keys!.ReportStale(result);
-
-        counters.AddWork(evaluationsWithoutSweep, services.Now() - start);
+    private void OnCorrected(LiveResult result)
+    {
+        keys?.ReportStale(result);
+        rounds.RequestAll(this);
     }
 
     private void RefreshChanged(AppliedState<TState> before)
@@ -156,7 +180,7 @@ internal sealed class LiveQuery<TState, TCommand, TResult>
 
             var wasStale = known is not null && known != value.Fingerprint;
             Publish(wasStale ? result.Subscriptions : joiners, value);
-            if (wasStale) keys?.ReportStale(result);
+            if (wasStale) OnCorrected(result);
         }
     }
 
@@ -165,7 +189,7 @@ internal sealed class LiveQuery<TState, TCommand, TResult>
         var joiners = new List<LinkedListNode<QuerySubscription>>();
         lock (gate)
         {
-            while (joining.First is { } first && first.Value.FirstIndex <= current.Entry.Index)
+            while (joining.First is { } first && first.Value.View.FirstIndex <= current.Entry.Index)
             {
                 joining.RemoveFirst();
                 joiners.Add(first);
@@ -181,7 +205,7 @@ internal sealed class LiveQuery<TState, TCommand, TResult>
         var subscription = joiner.Value;
         if ((results.GetValueOrDefault(subscription.Argument) ?? CreateResult(subscription)) is not { } result) return false;
 
-        result.MaxFrameBytes = Math.Max(result.MaxFrameBytes, subscription.MaxFrameBytes);
+        result.MaxFrameBytes = Math.Max(result.MaxFrameBytes, subscription.View.MaxFrameBytes);
         result.Subscriptions.AddLast(joiner);
         return true;
     }
@@ -191,7 +215,7 @@ internal sealed class LiveQuery<TState, TCommand, TResult>
         var bound = services.Table.BindResult(query, subscription.Argument);
         if (bound.Case is not LiveResult result)
         {
-            subscription.Observer.OnError(new RaftRequestException((RequestOutcome.Rejected)bound));
+            subscription.View.End(new RaftRequestException((RequestOutcome.Rejected)bound));
             return null;
         }
 
@@ -211,6 +235,7 @@ internal sealed class LiveQuery<TState, TCommand, TResult>
 
         foreach (var leaver in leavers)
         {
+            leaver.Value.Buffer?.Remove(leaver.Value);              // no round takes it while another query hangs
             if (leaver.List is not { } subscriptions) continue;     // it has failed
 
             subscriptions.Remove(leaver);
@@ -221,7 +246,7 @@ internal sealed class LiveQuery<TState, TCommand, TResult>
     private void Fail(LiveResult result, Exception failure)
     {
         var rejection = services.Table.DescribeFailure(query.Name, failure);
-        foreach (var subscription in result.Subscriptions) subscription.Observer.OnError(new RaftRequestException(rejection));
+        foreach (var subscription in result.Subscriptions) subscription.View.End(new RaftRequestException(rejection));
         result.Subscriptions.Clear();
         Remove(result);
     }
@@ -232,11 +257,11 @@ internal sealed class LiveQuery<TState, TCommand, TResult>
         keys?.Remove(result);
     }
 
-    private void End(Action<IObserver<QueryValue>> notify)
+    private void End(Exception? reason)
     {
         QuerySubscription[] joiners;
         lock (gate) joiners = [.. joining];
         foreach (var subscription in results.Values.SelectMany(result => result.Subscriptions).Concat(joiners))
-            notify(subscription.Observer);
+            subscription.View.End(reason);
     }
 }

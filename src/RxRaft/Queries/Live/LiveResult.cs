@@ -87,20 +87,3 @@ internal sealed class LocalStateQuery<TState>() : RaftQuery<TState, Unit, TState
         public override byte[] ComputeBytes(object? state) => [];
     }
 }
-
-/// <summary>One observer of a query.</summary>
-/// <param name="observer">Must be quick, and must not throw. It may get a value twice.</param>
-internal sealed class QuerySubscription(ReadOnlyMemory<byte> argument, IObserver<QueryValue> observer)
-{
-    public Fingerprint Argument { get; } = new(argument.ToArray());
-
-    public IObserver<QueryValue> Observer => observer;
-
-    /// <summary>The limit of a remote observer's connection.</summary>
-    public int MaxFrameBytes { get; init; } = int.MaxValue;
-
-    public Share Share { get; init; } = Share.OfNode;
-
-    /// <summary>Its first state must not be older.</summary>
-    public LogIndex FirstIndex { get; set; }
-}

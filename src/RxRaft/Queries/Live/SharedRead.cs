@@ -6,7 +6,7 @@ using System.Threading.Tasks;
 
 namespace RxRaft;
 
-/// <summary>Makes one linearizable read for all new observers that have arrived since the last one began (§6.4). Thread-safe.</summary>
+/// <summary>Makes one linearizable read for all new observers and syncs since the last one began (§6.4). Thread-safe.</summary>
 /// <remarks>Before that read, the node may be replaying its log or be cut off, with an older state than an observer has seen.</remarks>
 /// <param name="read">Makes the read for a number of observers. Returns a value if the node is current, or else how they end.</param>
 internal sealed class SharedRead(Func<int, Task<Notification<Unit>>> read, ObserverScheduler threads)

@@ -23,7 +23,7 @@ internal sealed class RemoteFeed<TState, TCommand, TResult>(RequestSender sender
             var subscriber = new Subscriber(this, sender, filter, after, allowReset);
             subscriber.Inbox.Wait(() => Deliver(subscriber, observer));
             return subscriber;
-        }).Guard(failure => sender.ReportObserverFailure($"{nameof(RaftClient)}.Changes", failure));
+        }).Guard(failure => sender.ReportObserverFailure($"{nameof(RaftClient)}.ObserveChanges", failure));
 
     /// <summary>Returns the items after a position, until the client is disposed.</summary>
     public async IAsyncEnumerable<FeedItem<TState, TCommand, TResult>> ReadAsync(

@@ -124,7 +124,7 @@ public sealed class ClientArgumentTests
         Action[] mistakes =
         [
             () => remote.ProposeAsync(null!), () => remote.ProposeAsync(new(1), ""), () => remote.ProposeAsync(new(1), null!),
-            () => remote.ReadAsync(Counter.Divided, null!), () => remote.Observe<int, int>(null!, 1), () => remote.ObserveChanges(null!, 1),
+            () => remote.ReadAsync(Counter.Divided, null!), () => remote.Observe<int>(null!), () => remote.ObserveChanges(null!, 1),
         ];
         world.Check(mistakes.All(Outcomes.Throws<ArgumentException>), "Wrong arguments are refused");
     });

@@ -137,7 +137,7 @@ public sealed class ClientCallTests
     {
         var (client, nodes) = ScriptedNode.StartGroup(world);
         nodes[0].Answer = _ => world.Pick(new Reply { Retry = "" }, new Reply { Unknown = "" });
-        var values = client.Remote.States.Record();
+        var values = client.Remote.States.WithIndex().Record();
         world.Run(1_500);
         world.CheckRange(nodes[0].Requests.Count, 8, 18, "An observation is repeated with a backoff");
         nodes[0].Answer = _ => ScriptedNode.CreateValue(1);
@@ -154,7 +154,7 @@ public sealed class ClientCallTests
         world.HasBadInput = true;
         world.Check(Try(() => client.Remote.CheckClusterIdentity = _ => { }).IsFail(), "A check of the identity cannot begin late");
         client.Remote.CheckClusterIdentity = null;
-        (values, var feed) = (client.Remote.States.Record(), client.Remote.ObserveChanges().Record());
+        (values, var feed) = (client.Remote.States.WithIndex().Record(), client.Remote.ObserveChanges().Record());
         world.Run(world.Pick(0, 50));
         client.Stop();
         world.Check(values.IsCompleted && feed.IsCompleted, "Disposal completes subscriptions");

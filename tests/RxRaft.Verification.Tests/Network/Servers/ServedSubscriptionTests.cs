@@ -7,6 +7,20 @@ namespace RxRaft.Verification.Network;
 public sealed class ServedSubscriptionTests
 {
     [Fact]
+    public void View_sends_all_results_and_then_only_those_that_change() => Script.Play(world =>
+    {
+        var cluster = new Cluster(world, 1).Start();
+        var view = new View { Queries = { Array(9, 1).Select(divisor => ScriptedClient.CreateQuery(Counter.Divided, divisor)) } };
+        var replies = new ScriptedClient(cluster.Leader).Send(new Request { Observe = new() { View = view } });
+        world.Run(50);
+
+        cluster.Propose();
+        world.Run(50);
+
+        Assert.Equal([[0, 1], [1]], replies.Select(reply => reply.Value.Results.Keys.Order().ToArray()));
+    });
+
+    [Fact]
     public void Value_is_sent_only_after_a_change_and_the_last_one_is_never_skipped() => Script.Play(world =>
     {
         var runs = 0;

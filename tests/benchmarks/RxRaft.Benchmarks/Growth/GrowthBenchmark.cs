@@ -13,12 +13,12 @@ namespace RxRaft.Benchmarks;
 internal static class GrowthBenchmark
 {
     private const string Plain = "plain query", Keyed = "with keys", Etcd = "etcd";
-    private const string Observers = "observers", Failover = "failover", Limits = "limits";
+    private const string Observers = "observers", Views = "views", Failover = "failover", Limits = "limits";
     private const int WarmUpChanges = 200, MeasuredChanges = 500;
 
     private static readonly string[] Systems = [Keyed, Plain, Etcd];
     private static readonly int[] Sizes = [100, 2_000, 10_000, 100_000];
-    private static readonly string[] Sections = [Observers, Failover, .. CoordinationCosts.Names, Limits];
+    private static readonly string[] Sections = [Observers, Views, Failover, .. CoordinationCosts.Names, Limits];
 
     private static readonly Cli.Option<int?> RepsOption = CreateNumber<int>("--reps", "Runs of each system at each size (3).");
     private static readonly Cli.Option<string> PlotOption = CreateText("--plot", "The SVG file to write (growth.svg).");
@@ -42,11 +42,12 @@ internal static class GrowthBenchmark
         var chosen = input.GetValue(OnlyOption) is [_, ..] names ? [.. names.SelectMany(name => name.Split(','))] : Sections;
         if (chosen.Except(Sections).FirstOrDefault() is { } unknown) throw new UsageException($"--only does not know '{unknown}'");
 
-        if (chosen.Contains(Observers) || chosen.Contains(Failover))
+        if (chosen.Contains(Observers) || chosen.Contains(Views) || chosen.Contains(Failover))
         {
             using var bank = new ObservedBank(accounts: Sizes[^1]);
             await bank.StartAsync();
             if (chosen.Contains(Observers)) await ReportCostsAsync(bank, reps, plot);
+            if (chosen.Contains(Views)) await ReportViewsAsync(bank, reps);
             if (chosen.Contains(Failover)) await ReportFailoversAsync(bank, reps);
         }
 
@@ -68,6 +69,30 @@ internal static class GrowthBenchmark
 
         Func<string, string> Describe(int size) =>
             system => Invariant($"{GetLoad(system, size):N0} ms/s, {costs[(system, size)].Median(cost => cost.Delay):N1} ms");
+    }
+
+    private static async Task ReportViewsAsync(ObservedBank bank, int reps)
+    {
+        var runs = new List<(int ViewSize, Cost Cost, long Heap)>();
+        for (var rep = -1; rep < reps; rep++)       // the first pair warms up
+        {
+            foreach (var viewSize in (int[])[1, 100])
+            {
+                await bank.ObserveAsync(BankQueries.KeyedBalance, Sizes[^1], viewSize);
+                var cost = await MeasureAsync(bank.Servers, bank.DepositAsync);
+                var heap = await bank.Servers.MeasureHeapAsync(await bank.Servers.WaitForLeaderAsync());
+                if (rep >= 0) runs.Add((viewSize, cost, heap));
+            }
+        }
+
+        Console.WriteLine(Markdown.FormatTable(
+            ["observers", "accounts of each", "three voters", "delay", "heap of the leader"],
+            runs.GroupBy(run => run.ViewSize).Select(string[] (same) =>
+            [
+                Invariant($"{Sizes[^1] / same.Key:N0}"), Invariant($"{same.Key}"),
+                Invariant($"{same.Median(run => run.Cost.Load):N0} ms/s"), Invariant($"{same.Median(run => run.Cost.Delay):N1} ms"),
+                Invariant($"{same.Median(run => run.Heap >> 20):N0} MiB"),
+            ])));
     }
 
     private static async Task<long> MeasureMemoryAsync(ObservedBank bank)

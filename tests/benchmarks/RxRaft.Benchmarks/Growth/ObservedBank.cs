@@ -46,17 +46,29 @@ internal sealed class ObservedBank(int accounts) : IDisposable
     }
 
     /// <summary>Replaces the observers with one for each of the first accounts, and waits for their values.</summary>
-    public async Task ObserveAsync(RaftQuery<Accounts, string, long> query, int count)
+    /// <param name="viewSize">So many accounts are observed as one view.</param>
+    public async Task ObserveAsync(RaftQuery<Accounts, string, long> query, int count, int viewSize = 1)
     {
         subscriptions.Clear();
         var latest = seen = new long[count];
-        foreach (var account in Enumerable.Range(0, count))
-            subscriptions.Add(GetBank(account % ObservingClients).Observe(query, $"a{account}").Subscribe(balance =>
-            {
-                delays.Enqueue(Stopwatch.GetElapsedTime(sentAt[account]).TotalMilliseconds);
-                latest[account] = balance.Result;
-            }));
+        foreach (var (number, own) in Enumerable.Range(0, count).Chunk(viewSize).Index())
+        {
+            var bank = GetBank(number % ObservingClients);
+            subscriptions.Add(own is [var only]
+                ? bank.Observe(query, $"a{only}").Subscribe(balance => Show(only, balance))
+                : bank.Observe(query.ForEach(own.Select(account => $"a{account}"))).Subscribe(values =>
+                {
+                    for (var i = 0; i < own.Length; i++) Show(own[i], values[i]);
+                }));
+        }
+
         await WaitUntilCurrentAsync();
+
+        void Show(int account, long balance)
+        {
+            if (latest[account] != balance) delays.Enqueue(Stopwatch.GetElapsedTime(sentAt[account]).TotalMilliseconds);
+            latest[account] = balance;
+        }
     }
 
     /// <summary>Changes 100 observed balances a second.</summary>

@@ -54,6 +54,8 @@ internal sealed record BookSummary(long Count, long NextReminder, long OldestMai
 /// <param name="fragile">Null in all other processes.</param>
 internal sealed class OrderBook(bool usesWallClock, Release? release, FragileNode? fragile) : JsonStateMachine<Book, BookCommand, long>
 {
+    public const long ItemsPerShelf = 1_000_000;
+
     public static readonly RaftQuery<Book, BookSummary> Summary =
         new("summary", book => new(
             book.Count, book.Reminders.FirstOrDefault()?.Order ?? 0, book.Mails.Items.FirstOrDefault()?.Value ?? 0, book.Mistake));
@@ -63,11 +65,18 @@ internal sealed class OrderBook(bool usesWallClock, Release? release, FragileNod
         new RaftQuery<Book, string, long>("lines", (book, file) => book.Lines.GetValueOrDefault(file))
             .ChangedBy((BookCommand.Import import) => [import.File]);
 
+    /// <summary>The items on shelf 0, from which each even order takes one, or on shelf 1, which serves the odd orders.</summary>
+    public static readonly RaftQuery<Book, int, long> Stock = new RaftQuery<Book, int, long>(
+            "stock", (book, shelf) => ItemsPerShelf - book.Placed.Values.Sum(mask => long.PopCount(mask & (EvenBits << shelf))))
+        .ChangedBy((BookCommand.Place place) => [(int)(place.Order % 2)]);
+
     /// <summary>The commands of the type with a name.</summary>
     public static readonly FeedFilter<Book, BookCommand, long, string> ByType =
         new("by-type", (book, _) => book, keys: (command, _) => [command.GetType().Name]);
 
-    public static readonly RaftQuery[] Queries = [Summary, Lines, ByType];
+    public static readonly RaftQuery[] Queries = [Summary, Lines, Stock, ByType];
+
+    private const long EvenBits = 0x5555_5555_5555_5555;
 
     private static readonly TimeSpan ReminderDelay = TimeSpan.FromSeconds(5);
 

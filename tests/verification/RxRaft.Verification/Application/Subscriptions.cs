@@ -64,10 +64,16 @@ internal sealed class Subscriptions(Shop shop, Acknowledgements counts, Func<Swa
     private Task ObserveAsync(Job job, CancellationToken end)
     {
         var book = job.Get<IBookClient>();
-        return book.Observe(OrderBook.Summary)
-            .CombineLatest(
-                book.Observe(OrderBook.Lines, $"{job.Process}.csv"), book.Observe(OrderBook.Lines, "migrated"), (summary, _, _) => summary)
-            .ForEachAsync(summary => OnSeen(job, summary.Result.Count), end);
+        return book.Observe(OrderBook.Summary, OrderBook.Stock.ForEach(0, 1), OrderBook.Lines.For($"{job.Process}.csv"))
+            .CombineLatest(book.Observe(OrderBook.Lines, "migrated"), (view, _) => view)
+            .ForEachAsync(OnView, end);
+
+        void OnView((BookSummary Summary, IReadOnlyList<long> Stock, long Lines) view)
+        {
+            var total = view.Summary.Count + view.Stock.Sum();
+            shop.Swarm.Assert("a view shows one state", total == 2 * OrderBook.ItemsPerShelf, $"{job}: {total} items in {view}");
+            OnSeen(job, view.Summary.Count);
+        }
     }
 
     private Task FollowAsync(Job job, CancellationToken end)

@@ -50,7 +50,7 @@ internal static class SystemCommand
 
         void RunSeed(ulong seed)
         {
-            var result = Swarm.Evaluate(seed, Shop.Configure, log);
+            var result = Swarm.Evaluate(seed, Configure, log);
 
             // Later failures of a checker mostly follow from its first one.
             var failures = result.Failures.DistinctBy(failure => failure.Kind).ToList();
@@ -67,5 +67,17 @@ internal static class SystemCommand
                 output.WriteLine($"FAILED seed {seed}, {failure.Rule}:\n{details}");
             }
         }
+    }
+
+    /// <summary>In two of three seeds, live queries pause, skip states and sweep. The others check their keys after each command.</summary>
+    private static void Configure(Swarm swarm)
+    {
+        Shop.Configure(swarm);
+        if (swarm.Seed % 3 == 0) return;
+
+        var random = new SeededRandom(swarm.Seed).Fork();
+        swarm.Definition.CustomizeNode = node => node with { Simulation = node.Simulation with { DrawQueryCost = DrawCost } };
+
+        TimeSpan DrawCost() => TimeSpan.FromMilliseconds(random.NextBool(0.5) ? 0 : random.NextInt(40));
     }
 }

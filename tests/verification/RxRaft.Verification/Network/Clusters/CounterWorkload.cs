@@ -30,7 +30,7 @@ internal sealed class CounterWorkload
             observed[client] = -1;
             client.Remote.Observe(Counter.Divided, new(1))
                 .Subscribe(
-                    value => OnValue(client, value.Result.Value), error => World.Fail("An observation does not fail", error.Message));
+                    value => OnValue(client, value.Value), error => World.Fail("An observation does not fail", error.Message));
         }
     }
 

@@ -1,0 +1,51 @@
+using System.Linq;
+using Google.Protobuf;
+using RxRaft.Wire;
+
+namespace RxRaft;
+
+/// <summary>Converts views to and from the messages of client.proto. A view with one result is sent as a plain query.</summary>
+internal static class RemoteViews
+{
+    public static Query Encode<TState, T>(this PreparedView<TState, T> view) =>
+        view.Calls is [var only] ? Encode(only) : new() { View = new() { Queries = { view.Calls.Select(Encode) } } };
+
+    public static T Decode<TState, T>(this PreparedView<TState, T> view, Value value) => view.Calls is [_]
+        ? view.Build([view.ReadResult(0, value.Value_.Memory)])
+        : view.Build([.. view.Calls.Select((_, position) => view.ReadResult(position, value.Results[position].Memory))]);
+
+    private static Query Encode(QueryCall call) => new() { Name = call.Name, Argument = UnsafeByteOperations.UnsafeWrap(call.Argument) };
+}
+
+/// <summary>The values of a view until the client is disposed. Each node begins with a linearizable read, so none goes back.</summary>
+/// <remarks>It fails if a query is rejected, no node serves clients, the cluster was replaced, or a value is unreadable.</remarks>
+internal sealed class RemoteObservable<TState, T>(
+    PreparedView<TState, T> view, RequestSender sender, RemoteObservations observations, RequestObservables context, string name)
+    : ViewObservable<TState, ByteString, T>(view, context, observations.Threads, name)
+{
+    private static readonly DeliveryRules<ViewUpdate<ByteString>> AtOnce = CreateRules(isFrequent: false);
+
+    protected override DeliveryRules<ViewUpdate<ByteString>> Rules => AtOnce;
+
+    protected override Either<RequestOutcome.Rejected, IObservation> Start(IObserver<ViewUpdate<ByteString>> updates) =>
+        Right(observations.Start(new() { Observe = View.Encode(), Part = sender.Part }, updates));
+
+    protected override object GetFingerprint(ByteString value) => value;
+
+    protected override void Check(ViewUpdate<ByteString> update)
+    {
+        if (update.ClusterIdentity is { } identity) sender.CheckIdentity(identity);
+    }
+
+    protected override object? ReadResult(int position, ByteString value)
+    {
+        try
+        {
+            return View.ReadResult(position, value.Memory);
+        }
+        catch (Exception failure)
+        {
+            throw new RaftRequestException(new(RejectionCause.QueryFailed, sender.DescribeUnreadable("the result", failure)));
+        }
+    }
+}

@@ -1,0 +1,94 @@
+using System.Collections.Generic;
+using System.Linq;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
+using Microsoft.Reactive.Testing;
+using RxRaft.Testing;
+using IWallets = RxRaft.IRaftClient<RxRaft.Hosting.Queries.Wallets, RxRaft.Hosting.Queries.WalletCommand, int>;
+
+namespace RxRaft.Hosting.Queries;
+
+/// <summary>Three hosted nodes with the wallets, and a remote client, in virtual time.</summary>
+public abstract class WalletCluster : IDisposable
+{
+    private readonly FakeLogCollector log = new();
+    private SimulatedClient client = null!;
+
+    /// <remarks>Under load, queries also pause and skip states.</remarks>
+    private protected enum Mode { Simulation, Development, Production, UnderLoad }
+
+    private protected SimulatedCluster Cluster { get; private set; } = null!;
+
+    private protected int MaxLevel { get; set; } = 1;
+
+    private protected NodeId Leader => Cluster.Leader.Single();
+
+    private protected IEnumerable<string> Reports =>
+        log.GetSnapshot().Where(record => record.Id.Name == "QueryKeysWrong").Select(record => record.Message);
+
+    public void Dispose()
+    {
+        Cluster.Dispose();
+        GC.SuppressFinalize(this);
+    }
+
+    private protected static List<T> Collect<T>(IObservable<T> source)
+    {
+        var items = new List<T>();
+        source.Subscribe(items.Add);
+        return items;
+    }
+
+    private protected void Start(Mode mode, int seed = 1, RaftQuery[]? queries = null, int maxObservers = 10_000)
+    {
+        var random = new Random(seed);
+        var options = SimulatedClusterOptions.Create(nodes: 3, (ulong)seed).WithServices((_, services) => services
+            .AddLogging(logging => logging.AddProvider(new FakeLoggerProvider(log)))
+            .AddRaft(_ => { }, new WalletMachine(MaxLevel)).ServeClients(queries ?? WalletMachine.Queries),
+            failOnExceptions: queries is null);
+        Cluster = new(options with { CheckDeterminism = false, CustomizeNode = Customize }, new TestScheduler());
+        Cluster.Start();
+        client = Cluster.AddClient("web", (IServiceCollection services) => services.AddRaftClient(_ => { }, new WalletMachine(2)));
+        Advance(5);
+
+        RaftNodeOptions Customize(RaftNodeOptions node) => node with
+        {
+            CheckDeterminism = mode == Mode.Development,
+            Simulation = mode == Mode.Simulation ? node.Simulation : node.Simulation with
+            {
+                ReportWrongKeys = null,
+                DrawQueryCost = mode == Mode.UnderLoad ? () => TimeSpan.FromMilliseconds(random.Next(20)) : null,
+            },
+            Protocol = node.Protocol with
+            {
+                Limits = new() { MaxObservers = maxObservers },
+                Snapshots = new() { TrailingEntries = 1, MaxCatchUpBytes = 1 },
+            },
+        };
+    }
+
+    private protected RaftNode<Wallets, WalletCommand, int> GetNode(NodeId node) => Cluster.GetNode<Wallets, WalletCommand, int>(node);
+
+    private protected T Use<T>(Func<IWallets, T> call) =>
+        Cluster.Invoke(client, services => call(services.GetRequiredService<IWallets>()));
+
+    /// <summary>Calls the remote client, or the first node.</summary>
+    private protected T Use<T>(bool isRemote, Func<IWallets, T> call) =>
+        isRemote ? Use(call) : Cluster.Invoke(Cluster.Nodes[0], services => call(services.GetRequiredService<IWallets>()));
+
+    private protected List<long> Observe(RaftQuery<Wallets, int, long> query, int owner)
+    {
+        var values = Use(wallets => Collect(wallets.Observe(query, owner)));
+        Advance(0.2);
+        return values;
+    }
+
+    private protected void Propose(params WalletCommand[] commands)
+    {
+        foreach (var result in Use(wallets => commands.Select(command => wallets.ProposeAsync(command)).ToList())) Cluster.Await(result);
+        Advance(0.1);
+    }
+
+    private protected void Advance(double seconds) => Cluster.RunFor(TimeSpan.FromSeconds(seconds));
+}
