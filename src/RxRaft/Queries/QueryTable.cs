@@ -64,18 +64,18 @@ internal sealed class QueryTable<TState, TCommand, TResult>(NodeId node, IStateM
                 + "pass it to ServeClients at every node, before a client uses it");
 
     /// <summary>Finds all queries of a view, for one observer.</summary>
-    public Either<Rejected, QuerySubscription[]> FindAll(IEnumerable<QueryCall> calls)
+    public Either<Rejected, QuerySubscription[]> FindAll(QueryCall[] calls)
     {
-        var subscriptions = new List<QuerySubscription>();
-        foreach (var call in calls)
+        var subscriptions = new QuerySubscription[calls.Length];
+        for (var position = 0; position < calls.Length; position++)
         {
-            var found = Find(call);
+            var found = Find(calls[position]);
             if (found.Case is not RaftQuery query) return (Rejected)found;
 
-            subscriptions.Add(new(query, call.Argument, position: subscriptions.Count));
+            subscriptions[position] = new(query, calls[position].Argument, position);
         }
 
-        return subscriptions.ToArray();
+        return subscriptions;
     }
 
     /// <summary>Reads an argument, for its observers.</summary>

@@ -193,11 +193,11 @@ internal sealed class RemoteObservations(RequestSender sender)
         public void OnValue(Value value)
         {
             var update = incomplete ?? new() { Index = new(value.Index), ClusterIdentity = value.ClusterIdentity };
-            if (request.Observe.View is null) update.Results[0] = value.Value_;
-            else foreach (var (position, result) in value.Results) update.Results[position] = result;
+            if (value.View is null) update.Results[0] = value.Value_;
+            else foreach (var (position, result) in value.View.Results) update.Results[position] = result;
 
-            incomplete = value.HasMore ? update : null;
-            if (!value.HasMore) observer.OnNext(update);
+            incomplete = value.View is { HasMore: true } ? update : null;
+            if (incomplete is null) observer.OnNext(update);
         }
 
         public void OnSynced()

@@ -12,7 +12,7 @@ internal static class RemoteViews
 
     public static T Decode<TState, T>(this PreparedView<TState, T> view, Value value) => view.Calls is [_]
         ? view.Build([view.ReadResult(0, value.Value_.Memory)])
-        : view.Build([.. view.Calls.Select((_, position) => view.ReadResult(position, value.Results[position].Memory))]);
+        : view.Build([.. view.Calls.Select((_, position) => view.ReadResult(position, value.View.Results[position].Memory))]);
 
     private static Query Encode(QueryCall call) => new() { Name = call.Name, Argument = UnsafeByteOperations.UnsafeWrap(call.Argument) };
 }

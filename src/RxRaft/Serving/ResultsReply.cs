@@ -4,14 +4,20 @@ using RxRaft.Wire;
 namespace RxRaft;
 
 /// <summary>Fills a reply with the result of a query, or with as many results of a view as fit.</summary>
-internal sealed class ResultsReply(Reply message, bool isView)
+internal sealed class ResultsReply
 {
     /// <summary>The most that the tags, the lengths and the position of one result can take.</summary>
     private const int BytesPerResult = 18;
 
     private long length;
 
-    public Reply Message => message;
+    public ResultsReply(Reply empty, bool isView)
+    {
+        Message = empty;
+        if (isView) Message.Value.View = new();
+    }
+
+    public Reply Message { get; }
 
     public bool IsEmpty => length == 0;
 
@@ -21,8 +27,8 @@ internal sealed class ResultsReply(Reply message, bool isView)
         if (!IsEmpty && length + result.Length > maxBytes - SerializationBuffer.EnvelopeBytes) return false;
 
         length += result.Length + BytesPerResult;
-        if (isView) message.Value.Results[position] = UnsafeByteOperations.UnsafeWrap(result);
-        else message.Value.Value_ = UnsafeByteOperations.UnsafeWrap(result);
+        if (Message.Value.View is { } view) view.Results[position] = UnsafeByteOperations.UnsafeWrap(result);
+        else Message.Value.Value_ = UnsafeByteOperations.UnsafeWrap(result);
         return true;
     }
 }

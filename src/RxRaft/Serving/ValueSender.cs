@@ -21,6 +21,9 @@ internal sealed class UnsentValues
 
     private long bytes;
 
+    /// <summary>Protects the unsent updates of all its observations, which saves the memory of a lock for each.</summary>
+    public Lock Gate { get; } = new();
+
     /// <returns>The value, or above the limit its weak copy. Pass that to <see cref="Remove"/> later.</returns>
     public QueryValue Add(QueryValue value)
     {
@@ -42,7 +45,6 @@ internal sealed class ValueSender<TState, TCommand, TResult>(
     /// <summary>A larger update is sent in several replies, so that others can come between them.</summary>
     private const int MaxReplyBytes = 64 << 10;
 
-    private readonly Lock gate = new();
     private ViewUpdate<QueryValue>? unsent;
 
     // Only the writer of the lane uses these.
@@ -52,7 +54,7 @@ internal sealed class ValueSender<TState, TCommand, TResult>(
 
     public void OnNext(ViewUpdate<QueryValue> value)
     {
-        lock (gate)
+        lock (output.Unsent.Gate)
         {
             foreach (var (position, result) in value.Results)
             {
@@ -82,10 +84,10 @@ internal sealed class ValueSender<TState, TCommand, TResult>(
     {
         var update = halfSent;
         if (update is null)
-            lock (gate) (update, unsent) = (unsent!, null);
+            lock (output.Unsent.Gate) (update, unsent) = (unsent!, null);
 
         var reply = hasEnded ? null : MoveResultsToReply(update);
-        halfSent = reply is { Value.HasMore: true } ? update : null;
+        halfSent = reply is { Value.View.HasMore: true } ? update : null;
         if (halfSent is not null) output.Target.Send(TakeReply);
         else Finish(update);
         return reply;
@@ -103,8 +105,11 @@ internal sealed class ValueSender<TState, TCommand, TResult>(
         {
             try
             {
-                reply.Message.Value.HasMore = value.Fingerprint != lastSent[position] && !TryAdd(reply, position, value);
-                if (reply.Message.Value.HasMore) break;
+                if (value.Fingerprint != lastSent[position] && !TryAdd(reply, position, value))
+                {
+                    reply.Message.Value.View.HasMore = true;
+                    break;
+                }
             }
             catch (Exception failure)
             {

@@ -179,6 +179,7 @@ internal sealed class LiveQueries<TState, TCommand, TResult>
             {
                 if (isDisposed) return;
 
+                firstRead = null;       // it would stay in memory for each observer
                 if (owner.hasEnded || view.Subscriptions is []) nodeEnd ??= new();
                 else Join(isSync);
             }

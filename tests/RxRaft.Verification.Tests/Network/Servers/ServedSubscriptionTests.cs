@@ -17,7 +17,7 @@ public sealed class ServedSubscriptionTests
         cluster.Propose();
         world.Run(50);
 
-        Assert.Equal([[0, 1], [1]], replies.Select(reply => reply.Value.Results.Keys.Order().ToArray()));
+        Assert.Equal([[0, 1], [1]], replies.Select(reply => reply.Value.View.Results.Keys.Order().ToArray()));
     });
 
     [Fact]
