@@ -257,7 +257,7 @@ public class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<TState,
     /// If it falls behind by more than <see cref="Limits.MaxFeedCommands"/> or <see cref="Limits.MaxFeedBytes"/>, it gets a reset.
     /// </remarks>
     public IObservable<FeedItem<TState, TCommand, TResult>> ObserveChanges(FeedPosition? after = null, bool allowReset = true) =>
-        ProtectFeed(key: this, LocalSubscription<TState, TCommand, TResult>.Observe(Feed, after, allowReset, bindFilter: null));
+        ProtectFeed(key: new(), LocalSubscription<TState, TCommand, TResult>.Observe(Feed, after, allowReset, bindFilter: null));
 
     /// <inheritdoc/>
     /// <remarks>The subscription begins with the first <c>MoveNextAsync</c>. The loop runs outside the node, and may block.</remarks>

@@ -223,7 +223,7 @@ public class RaftClient<TState, TCommand, TResult> : IRaftClient<TState, TComman
     /// or <see cref="Limits.MaxFeedBytes"/>. One that throws is unsubscribed, and reported to the log or standard error.
     /// </remarks>
     public IObservable<FeedItem<TState, TCommand, TResult>> ObserveChanges(FeedPosition? after = null, bool allowReset = true) =>
-        ProtectFeed(key: this, feed.Observe(filter: null, after, allowReset));
+        ProtectFeed(key: new(), feed.Observe(filter: null, after, allowReset));
 
     /// <inheritdoc/>
     public IObservable<FeedItem<TState, TCommand, TResult>> ObserveChanges<TArgument>(
