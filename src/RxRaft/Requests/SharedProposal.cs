@@ -10,7 +10,7 @@ internal delegate bool TimeoutHandler(RaftRequestException timeout);
 
 /// <summary>One command for any number of subscriptions, which is applied at most once. Thread-safe.</summary>
 /// <remarks>
-/// §6.3. All subscriptions share one call, and so one number in the session. That call does not pause while nobody is subscribed, because
+/// §6.3. All subscriptions share one call, and so one number in the session. That call continues without a subscriber, because
 /// the cluster stores the results of all later commands of the session until it has ended.
 /// </remarks>
 /// <param name="propose">Makes a call. It is used again only if the last call has certainly had no effect.</param>
