@@ -332,6 +332,9 @@ public sealed class Swarm
         }
     }
 
+    /// <inheritdoc cref="CrashBackoffs.MayWait(string, string)"/>
+    internal bool MayWaitAfterDeaths(string name, string instance = "") => site!.Work.CrashBackoffs.MayWait(name, instance);
+
     internal void Attach(Site running) => site = running;
 
     private void ThrowIfStarted()

@@ -9,6 +9,9 @@ internal sealed class SwarmDefinition : IDisposable
     /// <summary>Sets what only the tests of RxRaft itself can change.</summary>
     public Func<RaftNodeOptions, RaftNodeOptions> CustomizeNode { get; set; } = node => node;
 
+    /// <summary>Whether each rule asks <see cref="CrashBackoffs"/> about its own work. Otherwise a rule may depend on any work.</summary>
+    public bool RulesAllowForDeaths { get; set; }
+
     public ProcessGroup? Nodes { get; set; }
 
     public List<ProcessGroup> Clients { get; } = [];

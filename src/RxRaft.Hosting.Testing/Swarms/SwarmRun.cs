@@ -27,7 +27,6 @@ internal sealed class SwarmRun : IDisposable
         Schedule = new(this, plan.FindAll(planned => !test.Omitted.Contains(planned.Number)));
         Operator = new(this);
         Rollout = new(this);
-        CrashBackoffs = new(Site);
         liveness = new(this);
         monitoring = new(this);
         promptness = new(this);
@@ -47,7 +46,7 @@ internal sealed class SwarmRun : IDisposable
 
     public ClockJumps ClockJumps { get; }
 
-    public CrashBackoffs CrashBackoffs { get; }
+    public CrashBackoffs CrashBackoffs => Site.Work.CrashBackoffs;
 
     public RunTrace Trace => Site.Trace;
 
@@ -88,6 +87,9 @@ internal sealed class SwarmRun : IDisposable
     }
 
     public void Wait(TimeSpan duration) => WaitUntil(() => false, duration);
+
+    /// <summary>Returns the time from which the limit of one of the test's own rules counts.</summary>
+    public TimeSpan PostponeOwnRule(TimeSpan start) => Site.Swarm.Definition.RulesAllowForDeaths ? start : CrashBackoffs.Postpone(start);
 
     /// <summary>Records a failure after which the rest of the run would mean nothing, and ends the run.</summary>
     public void Abort(RuleKind kind, string rule, string detail)
@@ -196,6 +198,7 @@ internal sealed class SwarmRun : IDisposable
         ClockJumps.Tick();
         foreach (var site in sites) site.Tick();
         Site.Cluster.RunFor(TickInterval);
+        CrashBackoffs.Tick();
         CheckSafety(Site.Swarm.Definition.Invariants);
         foreach (var situation in Site.Swarm.Definition.Situations)
             if (!situation.HasHeld) situation.Holds(this);

@@ -1,6 +1,6 @@
 namespace RxRaft.Testing;
 
-/// <summary>Checks that the work gets done. It sees processes, answers and disks, and asks RxRaft only for its backoffs.</summary>
+/// <summary>Checks that the work gets done. It sees processes, answers and disks, and asks RxRaft nothing.</summary>
 internal sealed class LivenessChecker
 {
     private const string UptimeRule = "healthy processes keep running";
@@ -21,6 +21,9 @@ internal sealed class LivenessChecker
     private static readonly TimeSpan SettledTime = TimeSpan.FromSeconds(22), SettlingLimit = TimeSpan.FromMinutes(4);
 
     private static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(30), IdleLimit = TimeSpan.FromSeconds(90);
+
+    /// <summary>A partition stays away from its home for up to 15 minutes. Its progress may take 3 minutes there, and 3 at home.</summary>
+    private static readonly TimeSpan ReturnLimit = TimeSpan.FromMinutes(21);
 
     private readonly SwarmRun run;
     private readonly List<(Rule Rule, TimeSpan Limit)> goals;
@@ -53,9 +56,9 @@ internal sealed class LivenessChecker
     public bool Check(TimeSpan start, TimeSpan end)
     {
         var isDecided = true;
-        var calmSince = run.CrashBackoffs.Postpone(start);
         foreach (var (rule, limit) in goals.Where(goal => run.Trace.Find(goal.Rule.Name) is null))
         {
+            var calmSince = Site.Swarm.Definition.Goals.Contains((rule, limit)) ? run.PostponeOwnRule(start) : start;
             if (rule.MeasureBreach(run, calmSince) > limit)
                 run.Trace.Fail(RuleKind.Liveness, rule.Name, $"it was false for {RunTrace.Format(limit)}. {rule.Describe()}".TrimEnd());
             isDecided &= rule.HeldAt >= end;
@@ -71,7 +74,9 @@ internal sealed class LivenessChecker
         Site.Callers.Clear();
         stopWork();
         var first = CountEntries();
-        for (var end = run.Now + IdleLimit; run.Now < end;)
+        var mayBeAway = Site.Work.Activities.Any(work => work.Name.StartsWith("group:", StringComparison.Ordinal))
+            && Site.Incidents.Exists(incident => !incident.Fault.IsBuiltIn);
+        for (var end = run.Now + IdleLimit + (mayBeAway ? ReturnLimit : TimeSpan.Zero); run.Now < end;)
         {
             var before = CountEntries();
             if (!run.WaitUntil(() => CountEntries() != before, IdleTime)) return;

@@ -1,5 +1,3 @@
-using RxRaft.Hosting;
-
 namespace RxRaft.Testing;
 
 /// <summary>Compares what alarms and health checks say with what the swarm and the fakes know to be true.</summary>
@@ -9,7 +7,7 @@ internal sealed class MonitoringChecker
     public static readonly TimeSpan ReportLimit = TimeSpan.FromSeconds(75);
 
     /// <summary>The alarm of work that reports nothing outlasts its cause by a call that times out, a backoff, and 3 minutes.</summary>
-    private static readonly TimeSpan SilenceLimit = TimeSpan.FromMinutes(2) + Supervisor.LongRun;
+    private static readonly TimeSpan SilenceLimit = TimeSpan.FromMinutes(5);
 
     private static readonly TimeSpan ReportDelay = TimeSpan.FromMinutes(1), MinSilence = TimeSpan.FromSeconds(10);
 
@@ -62,7 +60,7 @@ internal sealed class MonitoringChecker
     public static bool WaitForEndOfAlarms(SwarmRun run, TimeSpan start, Func<bool> haveEnded)
     {
         var hasHeld = false;
-        run.WaitUntil(() => (hasHeld = haveEnded()) || IsLate(run, start), SilenceLimit + 2 * CrashLoop.MaxSpacing);
+        run.WaitUntil(() => (hasHeld = haveEnded()) || IsLate(run, start), SilenceLimit + CrashBackoffs.MaxSpacing);
         return hasHeld;
     }
 

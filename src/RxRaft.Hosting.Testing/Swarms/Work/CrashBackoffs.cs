@@ -1,37 +1,71 @@
-using RxRaft.Hosting;
 using RxRaft.Protocol;
 
 namespace RxRaft.Testing;
 
-/// <summary>Finds work that waits because the swarm has killed its owners in a row. That wait is an effect of those faults.</summary>
+/// <summary>Knows which work may have to wait, because the swarm has killed its owners in a row. It does not ask RxRaft.</summary>
+/// <remarks>The figures are those of concepts/guarantees.md.</remarks>
 internal sealed class CrashBackoffs(Site site)
 {
-    private readonly HashSet<OwnerDeaths> seen = [];
-    private WorkerTable? latest;
-    private TimeSpan end;
+    public static readonly TimeSpan MaxSpacing = TimeSpan.FromMinutes(6);
 
-    /// <summary>Returns the time from which a limit counts: its start, or the end of the last known backoff if that is later.</summary>
-    public TimeSpan Postpone(TimeSpan start) => Durations.Max(start, GetEnd());
+    private const int MinDeaths = 3;
 
-    private TimeSpan GetEnd()
+    private static readonly TimeSpan FirstSpacing = TimeSpan.FromSeconds(20);
+
+    /// <summary>Enough for a process that has been cut off to connect and report again.</summary>
+    private static readonly TimeSpan ReturnTime = TimeSpan.FromSeconds(5);
+
+    /// <summary>For each piece of work, its latest owner and the earlier ones that are not known to have survived, oldest first.</summary>
+    private readonly Dictionary<WorkId, List<Owner>> owners = [];
+
+    /// <summary>Like the replicated clock, it stands still while there is no leader.</summary>
+    private TimeSpan clock;
+
+    private TimeSpan lastTick, lastWait;
+
+    /// <param name="name">Such as <c>group:indexers</c>.</param>
+    /// <param name="instance">Such as <c>partition 3</c>; empty for a job or a singleton service.</param>
+    public bool MayWait(string name, string instance = "") => owners.GetValueOrDefault(new(name, instance)) is { } row && MayWait(row);
+
+    /// <summary>Returns the time from which a limit counts that may depend on any work: its start, or the end of a later wait.</summary>
+    public TimeSpan Postpone(TimeSpan start) => Durations.Min(Durations.Max(start, lastWait), start + MaxSpacing);
+
+    public void OnStarted(TrackedWork work)
     {
-        var part = site.Leader?.RunningNode?.FindPart(WorkersPart.Instance.Name) as RaftNode<WorkerTable, WorkerCommand, WorkerResult>;
-        if (part?.LatestState.State is not { } table || ReferenceEquals(table, latest)) return end;
+        if (work.IsHeldByProcess || !(work.Id!.LeaseLifetime > TimeSpan.Zero)) return;
 
-        latest = table;
-        foreach (var record in table.Groups.Values.SelectMany(group => group.Records.Values))
-        {
-            if (record is { Deaths: { } deaths, Failure: { Error: CrashLoop.Error } failure } && seen.Add(deaths))
-                Extend(deaths.HeldUntil - failure.Last);
-        }
-
-        foreach (var job in table.Jobs.Values)
-            if (job.Failures is { } failures) Extend(failures.HeldUntil - site.Cluster.GetTrueWallClock());
-        return end;
+        var id = work.Id with { LeaseLifetime = null };
+        var row = owners[id] = owners.GetValueOrDefault(id) ?? [];
+        row.RemoveAll(owner => owner.Process == work.Process);
+        row.Add(new(work.Process, StartedAt: clock) { ReachableSince = clock });
     }
 
-    private void Extend(TimeSpan remaining)
+    public void Tick()
     {
-        if (remaining > TimeSpan.Zero && remaining <= CrashLoop.MaxSpacing) end = Durations.Max(end, site.Cluster.Now + remaining);
+        var hasLeader = site.Leader is { IsPaused: false } && !site.HasSharedFault;
+        if (hasLeader) clock += site.Cluster.Now - lastTick;
+        lastTick = site.Cluster.Now;
+        foreach (var row in owners.Values)
+        {
+            foreach (var owner in row.Where(owner => !hasLeader || !IsReachable(owner))) owner.ReachableSince = clock;
+
+            // A long run ends the row of deaths, and a process that has returned was no death.
+            var latest = row[^1];
+            var hasLongRun = clock - latest.ReachableSince > MaxSpacing;
+            row.RemoveAll(owner => owner != latest && (hasLongRun || HasSurvived(owner)));
+            if (MayWait(row)) lastWait = site.Cluster.Now;
+        }
+    }
+
+    private bool MayWait(List<Owner> row) => row.Count >= MinDeaths && !IsReachable(row[^1])
+        && clock - row[^1].StartedAt < Durations.Min(FirstSpacing * (1 << Math.Min(row.Count - MinDeaths, 10)), MaxSpacing);
+
+    private bool IsReachable(Owner owner) => !owner.Process.HasEnded && site.Find(owner.Process.Name).IsHealthy;
+
+    private bool HasSurvived(Owner owner) => clock - owner.ReachableSince >= ReturnTime;
+
+    private sealed record Owner(VirtualProcess Process, TimeSpan StartedAt)
+    {
+        public TimeSpan ReachableSince { get; set; }
     }
 }

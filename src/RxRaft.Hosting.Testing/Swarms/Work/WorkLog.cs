@@ -14,6 +14,8 @@ internal sealed class WorkLog(Site site) : IWorkObserver
     /// <summary>Gets each wait that is about to end, and returns whether it has begun or ended a fault.</summary>
     public Func<TrackedWork, bool> OnWait { get; set; } = _ => false;
 
+    public CrashBackoffs CrashBackoffs { get; } = new(site);
+
     public IEnumerable<WorkActivity> Activities => activities.Values;
 
     /// <summary>The jobs and services that the running processes have registered, and that have not run anywhere.</summary>
@@ -33,6 +35,7 @@ internal sealed class WorkLog(Site site) : IWorkObserver
     {
         running.RemoveAll(old => old.Process.HasEnded);
         running.Add(work);
+        CrashBackoffs.OnStarted(work);
         activities.TryAdd(work.Id!.Name, new(work.Id));
         activities[work.Id.Name].OnStarted(Now);
     }

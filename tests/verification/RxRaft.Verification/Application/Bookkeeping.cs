@@ -16,6 +16,9 @@ internal sealed class Bookkeeping(Shop shop)
 
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(10);
 
+    /// <summary>A lease that expires, a request that times out, a retry in another process, and the next occurrence: 10 s each.</summary>
+    private static readonly TimeSpan JobLimit = TimeSpan.FromSeconds(40);
+
     /// <summary>A node that applies nothing keeps the job until that is overdue (60 s), and its lease has expired (10 s).</summary>
     private static readonly TimeSpan TakeoverLimit = TimeSpan.FromSeconds(80);
 
@@ -62,9 +65,9 @@ internal sealed class Bookkeeping(Shop shop)
         Store.AddFaults([Closing, Sweeper]);
 
         shop.Swarm
-            .Eventually("a singleton service runs", () => Store.IsServed(Sweeper) || !Store.CanBeServed(Sweeper), Shop.RecoveryLimit)
-            .Eventually("a job completes", () => !IsLate || !Store.CanBeServed(Closing) || WasWallClockWrong,
-                TakeoverLimit + TimeSpan.FromSeconds(runSeconds))
+            .Eventually("a singleton service runs", () => Store.IsServed(Sweeper) || IsExcused("service", Sweeper), Shop.RecoveryLimit)
+            .Eventually("a job completes", () => IsOnTime() || MayHaveStalledOwner(), JobLimit + TimeSpan.FromSeconds(runSeconds))
+            .Eventually("a job leaves a stalled node", IsOnTime, TakeoverLimit + TimeSpan.FromSeconds(runSeconds))
             .HoldsOrIsReported("a service that does not run is reported", () => Store.IsServed(Sweeper) || Store.HangsUnnoticed(Sweeper),
                 Sweeper);
         shop.ExpectAlarm(WorkerAlarms.JobOverdue, "a job that does not complete", IsAlarmDue, promptSeconds: 75, WorkerAlarms.JobFailing);
@@ -72,6 +75,14 @@ internal sealed class Bookkeeping(Shop shop)
 
     private Runs CreateRuns(IServiceProvider services) =>
         new(this, new(shop, services, CancellationToken.None), services.GetRequiredService<WorkContext>());
+
+    private bool IsExcused(string kind, string name) => !Store.CanBeServed(name) || shop.Swarm.MayWaitAfterDeaths($"{kind}:{name}");
+
+    private bool IsOnTime() => !IsLate || IsExcused("job", Closing) || WasWallClockWrong;
+
+    private bool MayHaveStalledOwner() => shop.FindRecent(TimeSpan.Zero).Any(incident =>
+        (incident.Fault == Faults.StalledApply || incident.Fault == Faults.FullDisk || incident.Fault == Faults.LowDisk)
+        && shop.HasWork(incident.Process));
 
     private bool IsAlarmDue() => IsLate && latest?.History == History && !WasWallClockWrong;
 

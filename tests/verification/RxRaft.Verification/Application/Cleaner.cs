@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using System.Linq;
 using System.Threading;
 using System.Threading.Tasks;
@@ -35,8 +36,11 @@ internal sealed class Cleaner(Shop shop, IServiceProvider services, WorkContext 
         bool Fails() => shop.Swarm.Now - attempts.FailedAt < TimeSpan.FromSeconds(12);
 
         // A node hands over only once in ten minutes, and only to a voter whose own run has returned.
-        bool CanMove() => attempts.Overruns == 0 && shop.Swarm.Processes.Any(node =>
+        bool CanMove() => !HasRecurred() && shop.Swarm.Processes.Any(node =>
             node is { IsNode: true, IsHealthy: true } && !store.Running.Any(work => work.Resource == Resource && work.Job.Process == node));
+
+        bool HasRecurred() => store.Running.Any(work => work.Resource == Resource && attempts.Overruns.Exists(earlier =>
+            earlier.Job.IsAlive && earlier.Job.Process == work.Job.Process && shop.Swarm.Now - earlier.EndedAt < TimeSpan.FromMinutes(10)));
 
         bool IsOverdue(Work work) => work is { Resource: Resource, HasOverrun: true } && !store.WasPaused(work.Job.Process);
     }
@@ -48,7 +52,7 @@ internal sealed class Cleaner(Shop shop, IServiceProvider services, WorkContext 
         {
             var work = new Work(job, Resource, fencingToken, leadershipLost) { IsSupervised = true, Context = context };
             await shop.Store.RunAsync(work, maxStopSeconds: 0);
-            if (work.HasOverrun) attempts.Overruns++;
+            if (work.HasOverrun) attempts.Overruns.Add((job, shop.Swarm.Now));
             await shop.Store.CleanUpAsync(work);
         }
         catch (Exception failure) when (failure is StoreException or StoreTimeoutException)
@@ -64,6 +68,6 @@ internal sealed class Cleaner(Shop shop, IServiceProvider services, WorkContext 
         public TimeSpan FailedAt { get; set; }
 
         /// <summary>The runs that have returned only after they had ignored their cancellation.</summary>
-        public int Overruns { get; set; }
+        public List<(Job Job, TimeSpan EndedAt)> Overruns { get; } = [];
     }
 }

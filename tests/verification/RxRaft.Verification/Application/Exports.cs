@@ -36,9 +36,7 @@ internal sealed class Exports(Swarm swarm)
     private bool KeepsFailing => swarm.Now - servedAt > MaxUnreportedTime
         && (failuresInRow >= MaxUnreportedFailures || (style >= Style.CatchesAndReports && active.Count > 0));
 
-    /// <summary>After three deaths in a row, the guide allows a backoff of up to six minutes.</summary>
-    private bool MayBeSlowedDown =>
-        deaths.Count >= 3 && swarm.Now - deaths[^1] < TimeSpan.FromSeconds(Math.Min(10L << Math.Min(deaths.Count, 9), 370));
+    private bool MayBeSlowedDown => swarm.MayWaitAfterDeaths("service:export") || swarm.MayWaitAfterDeaths("job:export");
 
     public static string GetReportRule(string work) => $"{work} that keeps failing is reported";
 

@@ -52,7 +52,9 @@ internal sealed class Indexers
 
     private IEnumerable<string> Unserved => Partitions.Where(partition => !Store.IsServed(partition));
 
-    private IEnumerable<string> Neglected => Unserved.Where(Store.CanBeServed);
+    private IEnumerable<string> Late => Unserved.Where(partition => !shop.Swarm.MayWaitAfterDeaths($"group:{Group}", partition));
+
+    private IEnumerable<string> Neglected => Late.Where(Store.CanBeServed);
 
     private IEnumerable<Work> Overdue => Store.Overdue.Where(work => members.Contains(work.Job));
 
@@ -77,7 +79,7 @@ internal sealed class Indexers
             .HoldsOrIsReported($"{kind} that do not run are reported", () => Unserved.All(Store.HangsUnnoticed) || !members.Any(), Group)
             .Eventually("PartitionsUnserved ends with its cause", () => !HasNeedlessAlarm(), Shop.RecoveryLimit + Store.ProgressDelay);
         shop.ExpectSteady("partitions stay served", () => !Neglected.Any(), forSeconds: 8, withinSeconds: 120);
-        shop.ExpectPromptly("partitions pass on", () => !Unserved.Any() || shop.MayDelayLeases() || !HasHealthyMember(), seconds: 18);
+        shop.ExpectPromptly("partitions pass on", () => !Late.Any() || shop.MayDelayLeases() || !HasHealthyMember(), seconds: 18);
         shop.ExpectAlarm(WorkerAlarms.PartitionsUnserved, "work that fails or is stuck", IsAlarmDue, promptSeconds: 58);
         shop.ExpectCheck("raft-workers", process => HasUnhealthyMember(process) ? false : null, withinSeconds: 16);
         shop.ExpectProgress("members see each other", members, job => !HasFaults() && !SeesAllMembers(job));

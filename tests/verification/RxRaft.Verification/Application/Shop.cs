@@ -10,7 +10,7 @@ using RxRaft.Hosting;
 
 namespace RxRaft.Verification.Application;
 
-/// <summary>An application with a random subset of all features, used as the guides show them. It needs only public API.</summary>
+/// <summary>An application with a random subset of all features, used as the guides show them.</summary>
 internal sealed class Shop
 {
     /// <summary>A lease that expires (10 s), a request that times out (10 s), a failover, and a shutdown that hangs (30 s).</summary>
@@ -72,9 +72,11 @@ internal sealed class Shop
     public static void Configure(Swarm swarm)
     {
         var random = new SeededRandom(swarm.Seed ^ 0x0FF1CE).Fork();
+        swarm.Definition.RulesAllowForDeaths = true;
         var exports = new Exports(swarm);
         Action[] backOffice = [exports.AddAsLeaderWork, exports.AddAsSingleton, exports.AddAsJob, new Payments(swarm).Add];
         if (random.NextBool(swarm.IsLong ? 0.9 : 0.08)) backOffice[random.NextInt(swarm.IsLong ? 3 : 4)]();
+        else if (swarm.Seed % 10 == 5) new Shipments(swarm).Add();
         else new Shop(swarm).AddFeatures(targetsWork: random.NextBool(0.25));
     }
 
