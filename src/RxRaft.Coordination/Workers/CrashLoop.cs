@@ -1,3 +1,6 @@
+using System.Collections.Immutable;
+using System.Linq;
+
 namespace RxRaft.Hosting;
 
 /// <summary>Slows down work that kills one process after another, as by running out of memory, so that a quorum stays.</summary>
@@ -10,22 +13,26 @@ internal static class CrashLoop
     /// <summary>The cluster sees only that a lease has expired.</summary>
     public const string Error = "a process that died or was cut off";
 
+    /// <summary>So many reach the longest spacing.</summary>
+    private const int MaxDeaths = 8;
+
     /// <summary>Longer than the five minutes that Kubernetes waits at most before a restart.</summary>
-    public static readonly TimeSpan MaxSpacing = TimeSpan.FromMinutes(6);
+    private static readonly TimeSpan MaxSpacing = TimeSpan.FromMinutes(6);
 
     /// <summary>The second delay of Kubernetes, which doubles in the same way.</summary>
     private static readonly TimeSpan FirstSpacing = TimeSpan.FromSeconds(20);
 
-    /// <summary>Returns the number of deaths in a row, with one more. A long run starts the count again.</summary>
+    /// <summary>Returns the processes that have died in a row, with one more. A long run starts the row again.</summary>
     /// <param name="runTime">From the start of the work to the expiry of its lease.</param>
-    public static int Count(int earlierDeaths, TimeSpan runTime) => runTime < MaxSpacing ? earlierDeaths + 1 : 1;
+    public static ImmutableList<Guid> AddDeath(ImmutableList<Guid> earlier, Guid holder, TimeSpan runTime) =>
+        runTime < MaxSpacing ? [.. earlier.TakeLast(MaxDeaths - 1), holder] : [holder];
 
     /// <summary>Returns the time between the latest of so many deaths and the next run.</summary>
     public static TimeSpan GetBackoff(int deaths, TimeSpan runTime)
     {
         if (deaths < MinDeaths) return TimeSpan.Zero;
 
-        var spacing = Durations.Min(FirstSpacing * (1 << Math.Min(deaths - MinDeaths, 10)), MaxSpacing);
+        var spacing = Durations.Min(FirstSpacing * (1 << (deaths - MinDeaths)), MaxSpacing);
         return Durations.Max(spacing - runTime, TimeSpan.Zero);
     }
 }

@@ -4,7 +4,8 @@ using System.Linq;
 
 namespace RxRaft.Hosting;
 
-/// <summary>Changes one group within one command, and keeps its indexes in step. The rules are in <see cref="GroupBalancer"/>.</summary>
+/// <summary>Changes one group within one command, and keeps its indexes in step.</summary>
+/// <remarks>The rules are in <see cref="GroupBalancer"/> and <see cref="PartitionFailover"/>.</remarks>
 internal sealed class GroupEditor(WorkerEditor table, string name, GroupState start)
 {
     /// <summary>The partitions whose owner may differ from their target, each with the reason for that.</summary>
@@ -18,6 +19,16 @@ internal sealed class GroupEditor(WorkerEditor table, string name, GroupState st
 
     /// <summary>The members that have begun to want partitions in this command.</summary>
     public List<Guid> Newcomers { get; } = [];
+
+    /// <summary>Whether the lease of a member has ended in this command.</summary>
+    public bool HasLostMember { get; set; }
+
+    public bool IsJob => name.StartsWith(JobState.GroupPrefix, StringComparison.Ordinal);
+
+    public bool IsService => name.StartsWith(SingletonHost.ServicePrefix, StringComparison.Ordinal);
+
+    /// <summary>False for a job or a singleton service, which stays where it works. Its home is only where it has begun.</summary>
+    public bool ReturnsWork => !IsJob && !IsService;
 
     public TimeSpan Now => table.Context.ElapsedTime;
 
@@ -38,49 +49,53 @@ internal sealed class GroupEditor(WorkerEditor table, string name, GroupState st
         table.OnMemberChanged(new(name, id), before, after);
     }
 
-    /// <summary>Says which member should own a partition. The owner changes in <see cref="Reconcile"/>.</summary>
-    /// <param name="target">Null for none.</param>
-    public void SetTarget(int number, Guid? target, Revocation reason)
+    /// <summary>Changes a partition so that it may need another owner. That changes in <see cref="Reconcile"/>.</summary>
+    public void Move(int number, PartitionRecord record, Revocation reason)
+    {
+        SetRecord(number, record);
+        moves.TryAdd(number, reason);
+    }
+
+    public void SetRecord(int number, PartitionRecord after)
     {
         var before = State.GetRecord(number);
-        if (before.Target is { } old)
-            Update(old, member => RemoveFromShare(member, number, before) with
-            {
-                FailedHere = member.FailedHere.Remove(number),
-                Probe = member.Probe == number ? null : member.Probe,
-            });
-
-        // What has moved because it failed moves last. It may fail at only one member, which would otherwise get it back again and again.
-        var order = State.LastOrder + 1;
-        var after = before with { Target = target, Order = reason == Revocation.Failure || before.IsSuspect ? -order : order };
         State = State with
         {
             Records = State.Records.SetItem(number, after),
-            Free = target is null ? State.Free.Add(number) : State.Free.Remove(number),
-            LastOrder = order,
+            Free = after.Home is null ? State.Free.Add(number) : State.Free.Remove(number),
+            Reviews = Replace(State.Reviews, GetReview(before), GetReview(after)),
+            Deaths = before.Deaths == after.Deaths ? State.Deaths : State.Deaths.Except(GetDeaths(before)).Union(GetDeaths(after)),
         };
-        moves.TryAdd(number, reason);
-        if (target is { } next)
-            Update(next, member => AddToShare(member, number, after) with
-            {
-                Probe = member.IsQuarantined ? member.Probe ?? number : null,
-            });
+        if ((before.Home, before.Order) != (after.Home, after.Order))
+        {
+            if (before.Home is { } old) Update(old, member => member with { Share = member.Share.Remove(new(before.Order, number)) });
+            if (after.Home is { } next) Update(next, member => member with { Share = member.Share.Add(new(after.Order, number)) });
+        }
+
+        if (before.Fallback != after.Fallback)
+        {
+            if (before.Fallback is { } old) Update(old, member => member with { Guests = member.Guests.Remove(number) });
+            if (after.Fallback is { } next) Update(next, member => member with { Guests = member.Guests.Add(number) });
+        }
+
+        PartitionReview? GetReview(PartitionRecord record) => record.NextReview is { } time ? new(time, number) : null;
+
+        IEnumerable<OwnerDeath> GetDeaths(PartitionRecord record) => record.Deaths.Select(holder => new OwnerDeath(holder, number));
     }
 
-    /// <summary>Takes from a member all that it should have.</summary>
-    public void Evict(Guid id, Revocation reason)
+    /// <summary>Gives an owner an assignment with the history of its partition, and tells that.</summary>
+    public void SetAssignment(int number, Guid owner, Assignment assignment)
     {
-        var member = State.Members[id];
-        foreach (var number in member.Share.Select(place => place.Number).Concat(member.Failing)) SetTarget(number, target: null, reason);
-    }
-
-    public void SetFailure(int number, PartitionFailure? failure)
-    {
-        var before = State.GetRecord(number);
-        var after = before with { Failure = failure };
-        State = State with { Records = State.Records.SetItem(number, after) };
-        if (before.Target is { } target && before.KeepsFailing != after.KeepsFailing)
-            Update(target, member => AddToShare(RemoveFromShare(member, number, before), number, after));
+        var record = State.Records[number];
+        var history = GetHistory(record);
+        SetRecord(number, record with
+        {
+            Owner = owner,
+            Assignment = assignment with { History = history },
+            Since = table.Context.WallClock,
+            RunsFrom = Now + (history?.Delay ?? default),
+        });
+        table.Notify(State.Members[owner].Holder);
     }
 
     /// <summary>Changes the assignment of a partition that has an owner, and tells that.</summary>
@@ -94,7 +109,7 @@ internal sealed class GroupEditor(WorkerEditor table, string name, GroupState st
     /// <summary>Gives a new token to an owner that has a new lease. Its work starts again, and continues its streak of failures.</summary>
     public void RenewAssignment(int number)
     {
-        var history = GetHistory(number, State.Records[number].Owner!.Value);
+        var history = GetHistory(State.Records[number]);
         JobTable.LoseOwner(table, name, hasDied: false);
         UpdateAssignment(number, assignment => assignment with { Token = table.IssueToken(), History = history });
     }
@@ -105,13 +120,12 @@ internal sealed class GroupEditor(WorkerEditor table, string name, GroupState st
     }
 
     /// <summary>Ends the ownership of a partition, whose work has ended or has lost its lease.</summary>
-    /// <param name="deaths">The new value of <see cref="PartitionRecord.Deaths"/>.</param>
-    public void Release(int number, OwnerDeaths? deaths)
+    public void Release(int number)
     {
         var record = State.Records[number];
         State = State with
         {
-            Records = State.Records.SetItem(number, record with { Owner = null, Assignment = null, Deaths = deaths }),
+            Records = State.Records.SetItem(number, record with { Owner = null, Assignment = null }),
             Stuck = State.Stuck.Remove(number),
             OwnedCount = State.OwnedCount - 1,
         };
@@ -125,7 +139,7 @@ internal sealed class GroupEditor(WorkerEditor table, string name, GroupState st
     /// <summary>Forgets all partitions, and begins with another number. No partition may have an owner.</summary>
     public void Reset(int partitions)
     {
-        foreach (var id in State.Members.Keys) Evict(id, Revocation.NewNumber);
+        foreach (var number in State.Records.Keys) SetRecord(number, PartitionRecord.Unused);
         moves.Clear();
         table.AddPartitions(partitions - State.Partitions);
         State = State with
@@ -146,30 +160,23 @@ internal sealed class GroupEditor(WorkerEditor table, string name, GroupState st
         {
             var record = State.GetRecord(number);
             if (record.Owner is not null && record.Owner != record.Target) Revoke(number, reason);
-            else if (record is { Owner: null, Target: { } target } && !table.Leases.IsPaused) Assign(number, record, target);
+            else if (record is { Owner: null, HeldUntil: null, Target: { } target } && !table.Leases.IsPaused) Assign(number, target);
         }
 
         moves.Clear();
     }
 
-    private static MemberState AddToShare(MemberState member, int number, PartitionRecord record) => record.KeepsFailing
-        ? member with { Failing = member.Failing.Add(number) }
-        : member with { Share = member.Share.Add(new(record.Order, number)) };
-
-    private static MemberState RemoveFromShare(MemberState member, int number, PartitionRecord record) =>
-        member with { Failing = member.Failing.Remove(number), Share = member.Share.Remove(new(record.Order, number)) };
-
     private static MemberRank? GetReceiverRank(Guid id, MemberState? member) =>
-        member is { CanOwn: true } ? new(member.Standing, member.Load, id) : null;
+        member is { CanOwn: true } ? new(member.Standing, member.Share.Count, id) : null;
 
     private static MemberRank? GetDonorRank(Guid id, MemberState? member) =>
         member is { Share.IsEmpty: false } ? new(MemberStanding.Ready, member.Share.Count, id) : null;
 
-    private static ImmutableSortedSet<MemberRank> Replace(ImmutableSortedSet<MemberRank> ranks, MemberRank? before, MemberRank? after)
+    private static ImmutableSortedSet<T> Replace<T>(ImmutableSortedSet<T> items, T? before, T? after) where T : struct
     {
-        if (before == after) return ranks;
+        if (Nullable.Equals(before, after)) return items;
 
-        var rest = before is { } old ? ranks.Remove(old) : ranks;
+        var rest = before is { } old ? items.Remove(old) : items;
         return after is { } added ? rest.Add(added) : rest;
     }
 
@@ -187,22 +194,16 @@ internal sealed class GroupEditor(WorkerEditor table, string name, GroupState st
         return after.All == 0 ? votes.Remove(number) : votes.SetItem(number, after);
     }
 
-    private TimeSpan GetDelay(PartitionRecord record) =>
-        Durations.Max(record.Failure?.GetDelay(Now) ?? default, record.Deaths?.HeldUntil - Now ?? default);
-
-    private WorkHistory? GetHistory(int number, Guid owner) =>
-        State.Records[number] is { Failure: { } failure } record ? new(failure.Count, GetDelay(record), failure.ReportsProgress)
-        : State.Members[owner].Probe == number ? new(Failures: 0, Delay: default, ReportsProgress: false)
+    private WorkHistory? GetHistory(PartitionRecord record) =>
+        record.Failure is { } failure ? new(failure.Count, Durations.Max(failure.RetryAt - Now, TimeSpan.Zero))
+        : record.HasOneTry ? new(Failures: 0, Delay: default)
         : null;
 
-    private void Assign(int number, PartitionRecord record, Guid target)
+    private void Assign(int number, Guid target)
     {
         var token = table.IssueToken();
-        var assignment = new Assignment(number, token, FirstToken: token, GetHistory(number, target));
-        var runsFrom = Now + (assignment.History?.Delay ?? default);
-        var owned = record with { Owner = target, Assignment = assignment, Since = table.Context.WallClock, RunsFrom = runsFrom };
-        State = State with { Records = State.Records.SetItem(number, owned), OwnedCount = State.OwnedCount + 1 };
+        SetAssignment(number, target, new(number, token, FirstToken: token) { IsOffer = !State.Records[number].Deaths.IsEmpty });
+        State = State with { OwnedCount = State.OwnedCount + 1 };
         Update(target, member => member with { Owned = member.Owned.Add(number) });
-        table.Notify(State.Members[target].Holder);
     }
 }

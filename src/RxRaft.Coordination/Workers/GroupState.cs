@@ -23,13 +23,19 @@ internal sealed record GroupState
     /// <summary>By their numbers. A partition that nothing has happened to yet is missing.</summary>
     public ImmutableSortedDictionary<int, PartitionRecord> Records { get; init; } = ImmutableSortedDictionary<int, PartitionRecord>.Empty;
 
-    /// <summary>The partitions without a target.</summary>
+    /// <summary>The partitions without a home.</summary>
     public ImmutableSortedSet<int> Free { get; init; } = [];
 
     /// <summary>The partitions whose work ignores its cancellation.</summary>
     public ImmutableSortedSet<int> Stuck { get; init; } = [];
 
-    /// <summary>The members that can own partitions, by their standing and then by their load. The first one gets the next.</summary>
+    /// <summary>The <see cref="PartitionRecord.NextReview"/> of each partition that has one.</summary>
+    public ImmutableSortedSet<PartitionReview> Reviews { get; init; } = [];
+
+    /// <summary>The <see cref="PartitionRecord.Deaths"/> of all partitions, so that a process that returns finds its own.</summary>
+    public ImmutableSortedSet<OwnerDeath> Deaths { get; init; } = [];
+
+    /// <summary>The members that can own partitions, by their standing and then by their shares. The first gets the next.</summary>
     public ImmutableSortedSet<MemberRank> Receivers { get; init; } = [];
 
     /// <summary>The members that have a share, by its size alone. The last one gives the next partition away.</summary>
@@ -43,11 +49,6 @@ internal sealed record GroupState
 
     /// <summary>The latest <see cref="PartitionPlace.Order"/>.</summary>
     public long LastOrder { get; init; }
-
-    /// <summary>How many members in a row have died soon after their join.</summary>
-    public int EarlyCrashes { get; init; }
-
-    public TimeSpan LastEarlyCrash { get; init; }
 
     /// <summary>Without members, the group stays until then, so that an alarm can report it.</summary>
     public TimeSpan KeptUntil { get; init; }
@@ -66,68 +67,13 @@ internal sealed record GroupState
 
     public PartitionState GetState(int number) => GetRecord(number) switch
     {
-        { Assignment: null } => PartitionState.Unowned,
+        { Assignment: null or { IsOffer: true } } => PartitionState.Unowned,
         _ when Stuck.Contains(number) => PartitionState.Stuck,
         { KeepsFailing: true } => PartitionState.Failing,
         { Assignment.Revocation: not null } => PartitionState.Stopping,
         _ => PartitionState.Working,
     };
 }
-
-/// <summary>One partition. It moves in two steps, as in Kafka's KIP-848: the owner releases it, and only then the target gets it.</summary>
-/// <param name="Target">The member that should own it; null if none can.</param>
-/// <param name="Order">See <see cref="PartitionPlace.Order"/>.</param>
-/// <param name="Owner">The member that has the assignment; null without one.</param>
-/// <param name="Failure">Null unless its work has failed since its latest progress, at any owner.</param>
-internal sealed record PartitionRecord(Guid? Target, long Order, Guid? Owner, Assignment? Assignment, PartitionFailure? Failure)
-{
-    public static readonly PartitionRecord Unused = new(null, 0, null, null, null);
-
-    /// <summary>The wall-clock time at which its owner has got it.</summary>
-    public DateTimeOffset Since { get; init; }
-
-    /// <summary>When its work starts or has started at its latest owner, after any backoff.</summary>
-    public TimeSpan RunsFrom { get; init; }
-
-    /// <summary>Null unless its latest owner has died.</summary>
-    public OwnerDeaths? Deaths { get; init; }
-
-    /// <summary>Whether it may be what kills its owners. It then stays where it is, because a move would start the count again.</summary>
-    [JsonIgnore]
-    public bool IsSuspect => Deaths?.Count > 1;
-
-    [JsonIgnore]
-    public bool KeepsFailing => Failure is { Count: >= FailureStreak.FailuresToMove };
-}
-
-/// <summary>The owners of a partition that have died in a row, each soon after its work began. See <see cref="CrashLoop"/>.</summary>
-/// <param name="Since">The time of the first death.</param>
-/// <param name="SinceDate">That time on the wall clock, for operators.</param>
-/// <param name="HeldUntil">The end of the backoff.</param>
-internal sealed record OwnerDeaths(int Count, TimeSpan Since, DateTimeOffset SinceDate, TimeSpan HeldUntil);
-
-/// <summary>A <see cref="FailureStreak"/> in the replicated state. It belongs to the work, so it survives each move.</summary>
-/// <param name="SinceDate">The wall-clock time of the first failure, for operators.</param>
-/// <param name="ReportsProgress">See <see cref="Supervisor.ReportsProgress"/>.</param>
-internal sealed record PartitionFailure(
-    int Count, TimeSpan Since, DateTimeOffset SinceDate, TimeSpan Last, string Error, bool ReportsProgress)
-{
-    [JsonIgnore]
-    public bool NeedsAlarm => FailureStreak.NeedsAlarm(Count, Last - Since);
-
-    /// <summary>Returns what is left of the backoff.</summary>
-    public TimeSpan GetDelay(TimeSpan now) => Durations.Max(Last + FailureStreak.GetBackoff(Count) - now, TimeSpan.Zero);
-}
-
-/// <summary>One ownership of a partition.</summary>
-/// <param name="Token">Its fencing token. A process that returns with a new lease gets new ones.</param>
-/// <param name="FirstToken">The token with which the member has become the owner.</param>
-/// <param name="History">Null unless the work has to show progress here.</param>
-/// <param name="Revocation">Why the owner must end its work and release it; null if it may keep it. This is never taken back.</param>
-internal sealed record Assignment(int Number, long Token, long FirstToken, WorkHistory? History = null, Revocation? Revocation = null);
-
-/// <summary>The numbers are stored.</summary>
-internal enum Revocation { Balance = 0, Failure = 1, NewNumber = 2, Drain = 3, NoWork = 4, Operator = 5, Unhealthy = 6, Probe = 7 }
 
 /// <param name="All">The members that ask for the number.</param>
 /// <param name="Working">Those of them that have work.</param>

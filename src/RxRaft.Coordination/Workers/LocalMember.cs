@@ -59,7 +59,6 @@ internal sealed record LocalMember(MemberKey Key, string Value, int Partitions, 
             HasProgress = worst is not null && !granted.Exists(one => one.AwaitsProgress),
             Failures = worst?.FailureCount ?? 0,
             Error = (worst?.Failures.Case as FailureStreak)?.Error ?? "",
-            ReportsProgress = worst is { ReportsProgress: true },
         };
     }
 
@@ -74,15 +73,13 @@ internal sealed record LocalMember(MemberKey Key, string Value, int Partitions, 
                     : null)
             .FirstOrDefault(problem => problem is not null)
         ?? (Refusal is null ? null : $"this process cannot join: {Refusal}")
-        ?? (Restriction is MemberStanding.Cooldown or MemberStanding.Unhealthy ? ExplainRestriction() : null);
+        ?? (Restriction is MemberStanding.Unhealthy ? ExplainRestriction() : null);
 
     /// <returns>Null if it gets its share.</returns>
     public string? ExplainRestriction() => Restriction switch
     {
-        MemberStanding.Cooldown => "this process gets no further partitions for a minute, because work has just failed here",
         MemberStanding.Unhealthy => $"this process gets no work while its health check '{HealthCheck}' is unhealthy or does not answer",
         MemberStanding.OtherNumber => TextFormat.Invariant($"this process waits until the group uses its {Partitions} partitions"),
-        MemberStanding.Waiting => "this process waits while other members are ready, because members have died soon after their start",
         MemberStanding.Draining => "this process gives its partitions away, because its node is being removed",
         _ => null,
     };
@@ -95,7 +92,7 @@ internal sealed record LocalMember(MemberKey Key, string Value, int Partitions, 
         {
             Revocation.Balance => "it moves to another process, to spread the load",
             Revocation.Failure => "it moves to another process, after failing here",
-            Revocation.Probe => "it moves to a quarantined process, as a probe",
+            Revocation.Return => "it returns to its home, to be tried there again",
             Revocation.Unhealthy => $"the health check '{HealthCheck}' is unhealthy or does not answer",
             Revocation.NewNumber => "the group changes its number of partitions",
             Revocation.Drain => "the node of this process is being removed",

@@ -15,41 +15,23 @@ internal sealed record MemberState(string Value, Guid Holder, int Partitions, Ti
     /// <inheritdoc cref="MemberReport.FailedCheck"/>
     public string? FailedCheck { get; init; }
 
-    /// <summary>The partitions that it should have, and that the balancer may give to another member.</summary>
+    /// <summary>The partitions whose home it is.</summary>
     public ImmutableSortedSet<PartitionPlace> Share { get; init; } = [];
 
-    /// <summary>The partitions that it should have, and that keep failing. They are in no share, so their moves cause no others.</summary>
-    public ImmutableSortedSet<int> Failing { get; init; } = [];
+    /// <summary>The partitions whose <see cref="PartitionRecord.Fallback"/> it is.</summary>
+    public ImmutableSortedSet<int> Guests { get; init; } = [];
 
     /// <summary>The partitions that it has at the moment, including revoked ones.</summary>
     public ImmutableSortedSet<int> Owned { get; init; } = [];
 
-    /// <summary>Those of its partitions that have failed here, and have made no progress since.</summary>
-    public ImmutableSortedSet<int> FailedHere { get; init; } = [];
-
-    /// <summary>Whether it has lost failing work, and has made no progress since. It then gets only one partition, as a probe.</summary>
-    public bool IsQuarantined { get; init; }
-
-    /// <summary>What has begun its latest quarantine, for operators.</summary>
-    public string? QuarantineCause { get; init; }
-
-    /// <summary>The number of its probe; null if it has none.</summary>
-    public int? Probe { get; init; }
-
-    /// <summary>Until then it gets only what no other member can take: in a quarantine, or before its node is removed. Else zero.</summary>
-    public TimeSpan ExcludedUntil { get; init; }
-
-    /// <summary>Until then it gets partitions only if no other member is ready, because of a crash loop. Else zero.</summary>
-    public TimeSpan WaitsUntil { get; init; }
+    /// <summary>Until then it gets only what no other member can take, because its node is being removed. Else zero.</summary>
+    public TimeSpan DrainsUntil { get; init; }
 
     /// <summary>Whether its vote counts for another number of partitions than the group has.</summary>
     public bool IsProven { get; init; }
 
-    /// <summary>Derived from the other members, whenever one of them changes.</summary>
+    /// <summary>Derived from its other properties, whenever one of them changes.</summary>
     public MemberStanding Standing { get; init; } = MemberStanding.NoWork;
-
-    [JsonIgnore]
-    public int Load => Share.Count + Failing.Count;
 
     [JsonIgnore]
     public bool CanOwn => Standing < MemberStanding.OtherNumber;
@@ -57,33 +39,22 @@ internal sealed record MemberState(string Value, Guid Holder, int Partitions, Ti
     /// <summary>The end of its next wait; the maximum if it has none.</summary>
     [JsonIgnore]
     public TimeSpan NextReview => Durations.Min(
-        Durations.Min(OrNever(ExcludedUntil), OrNever(WaitsUntil)),
+        DrainsUntil == default ? TimeSpan.MaxValue : DrainsUntil,
         Standing == MemberStanding.OtherNumber && !IsProven ? ProvenAt : TimeSpan.MaxValue);
 
     /// <summary>Ends the waits that are over, and derives the standing.</summary>
     /// <param name="partitions">The number under which the group assigns partitions; null while it changes that number.</param>
     public MemberState Review(int? partitions, TimeSpan now)
     {
-        var member = this with
-        {
-            ExcludedUntil = ExcludedUntil > now ? ExcludedUntil : default,
-            WaitsUntil = WaitsUntil > now ? WaitsUntil : default,
-            IsProven = now >= ProvenAt,
-        };
+        var member = this with { DrainsUntil = DrainsUntil > now ? DrainsUntil : default, IsProven = now >= ProvenAt };
         return member with { Standing = member.GetStanding(partitions) };
     }
-
-    private static TimeSpan OrNever(TimeSpan time) => time == default ? TimeSpan.MaxValue : time;
 
     private MemberStanding GetStanding(int? partitions) =>
         !HasWork ? MemberStanding.NoWork
         : Partitions != partitions ? MemberStanding.OtherNumber
         : FailedCheck is not null ? MemberStanding.Unhealthy
-        : ExcludedUntil != default ? IsQuarantined ? MemberStanding.Cooldown : MemberStanding.Draining
-        : !FailedHere.IsEmpty ? MemberStanding.Failing
-        : Probe is not null ? MemberStanding.Probing
-        : IsQuarantined ? MemberStanding.AwaitsProbe
-        : WaitsUntil != default ? MemberStanding.Waiting
+        : DrainsUntil != default ? MemberStanding.Draining
         : MemberStanding.Ready;
 }
 
@@ -92,29 +63,15 @@ internal enum MemberStanding
 {
     Ready = 0,
 
-    /// <summary>It has joined during a crash loop.</summary>
-    Waiting = 1,
-
-    /// <summary>It is quarantined, and may get one partition.</summary>
-    AwaitsProbe = 2,
-
-    Probing = 3,
-
-    /// <summary>Work has failed here, and has made no progress since.</summary>
-    Failing = 4,
-
-    /// <summary>It has just lost failing work.</summary>
-    Cooldown = 5,
-
     /// <summary>Its node is about to be removed.</summary>
-    Draining = 6,
+    Draining = 1,
 
-    OtherNumber = 7,
+    OtherNumber = 2,
 
-    NoWork = 8,
+    NoWork = 3,
 
     /// <summary>Its health check says so.</summary>
-    Unhealthy = 9,
+    Unhealthy = 4,
 }
 
 /// <summary>A partition in a share. The last one moves first.</summary>

@@ -15,8 +15,8 @@ public class WorkOptions
     /// <remarks>
     /// For code that you cannot edit. The check runs every 5 s, and the first run waits for it. After two unhealthy results in a row the
     /// process gives its work up, until the next one that is healthy or degraded. No answer within 15 s counts as unhealthy. If the check
-    /// fails in all processes, the work runs nowhere, and that raises an alarm. If no check has this name, <c>Join</c> or the start of
-    /// the host throws an <see cref="InvalidOperationException"/>.
+    /// fails in all processes, the work runs nowhere, and that raises an alarm. So does work that it keeps moving. If no check has this
+    /// name, <c>Join</c> or the start of the host throws an <see cref="InvalidOperationException"/>.
     /// </remarks>
     public string? HealthCheck { get; set; }
 

@@ -3,7 +3,10 @@ namespace RxRaft.Hosting;
 /// <summary>The kinds of <see cref="Alarm"/> that the part <c>workers</c> raises at the leader.</summary>
 public static class WorkerAlarms
 {
-    /// <summary>Partitions of the named group of workers have had no owner, have hung, or have failed without progress, for 30 s.</summary>
+    /// <summary>
+    /// Partitions of the named group of workers have had no owner, have hung, or have failed without progress, for 30 s. Or they wait
+    /// because at least three of their owners in a row have died.
+    /// </summary>
     /// <remarks>
     /// Start a worker, or remove the cause that the logs of the workers name. If work hangs, restart the named process, or end its lease
     /// with <c>rxraft revoke</c>. Failing work counts as served again when it reports progress, or, if it never does, when a run has

@@ -22,7 +22,7 @@ internal abstract record WorkerCommand
     /// <summary>Moves the partitions of the members in a node's process to others, because the node is about to be removed.</summary>
     public sealed record Drain(ulong Node) : WorkerCommand;
 
-    /// <summary>The command of the timer that ends the waits of members.</summary>
+    /// <summary>The command of the timer that ends the waits of members and partitions.</summary>
     public sealed record Review : WorkerCommand;
 
     public sealed record ForLeases(LeaseCommand Command) : WorkerCommand;
@@ -66,9 +66,6 @@ internal sealed record PartitionReport(string Group, int Number, long Token)
 
     /// <summary>The type of the latest exception; empty unless the work has failed at this owner.</summary>
     public string Error { get; init; } = "";
-
-    /// <inheritdoc cref="Supervisor.ReportsProgress"/>
-    public bool ReportsProgress { get; init; }
 }
 
 /// <param name="Problem">Why a whole report is refused, or a job cannot be added or changed.</param>

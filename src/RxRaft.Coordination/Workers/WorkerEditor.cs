@@ -60,7 +60,7 @@ internal sealed class WorkerEditor(WorkerTable start, ApplyContext context)
         var holder = (before ?? after)!.Holder;
         var process = State.Processes[holder];
         var members = after is null ? process.Members.Remove(key) : before is null ? process.Members.Add(key) : process.Members;
-        var load = process.Load + (after?.Load ?? 0) - (before?.Load ?? 0);
+        var load = process.Load + (after?.Share.Count ?? 0) - (before?.Share.Count ?? 0);
         if (members != process.Members || load != process.Load) SetProcess(holder, process with { Members = members, Load = load });
         if (members != process.Members) State = State with { MemberCount = State.MemberCount + members.Count - process.Members.Count };
         if (MemberView.GetRestriction(before) != MemberView.GetRestriction(after)) Notify(holder);
@@ -72,7 +72,9 @@ internal sealed class WorkerEditor(WorkerTable start, ApplyContext context)
         foreach (var group in groups.Values.ToList())
         {
             group.Balance();
-            MoveReview(new(group.Name, Guid.Empty), GetEnd(State.Groups[group.Name]), GetEnd(group.State));
+            group.ReviewPartitions();
+            group.Reconcile();
+            MoveReview(new(group.Name, Guid.Empty), GetNextReview(State.Groups[group.Name]), GetNextReview(group.State));
             State = State with { Groups = State.Groups.SetItem(group.Name, group.State) };
             if (group.State.Members.IsEmpty && group.State.KeptUntil <= context.ElapsedTime) Drop(group.Name);
         }
@@ -88,13 +90,14 @@ internal sealed class WorkerEditor(WorkerTable start, ApplyContext context)
         return State;
     }
 
-    /// <summary>While a timer is set, the leader keeps writing the time to the log. So a group with members has none.</summary>
-    private static TimeSpan GetEnd(GroupState group) => group.Members.IsEmpty ? group.KeptUntil : TimeSpan.MaxValue;
+    /// <summary>While a timer is set, the leader keeps writing the time to the log. So a healthy group has none.</summary>
+    private static TimeSpan GetNextReview(GroupState group) => Durations.Min(
+        group.Members.IsEmpty ? group.KeptUntil : TimeSpan.MaxValue, group.Reviews.IsEmpty ? TimeSpan.MaxValue : group.Reviews.Min.Time);
 
     private void Drop(string name)
     {
         AddPartitions(-FindGroup(name)!.Partitions);
-        MoveReview(new(name, Guid.Empty), GetEnd(State.Groups[name]), after: TimeSpan.MaxValue);
+        MoveReview(new(name, Guid.Empty), GetNextReview(State.Groups[name]), after: TimeSpan.MaxValue);
         State = State with { Groups = State.Groups.Remove(name) };
         groups.Remove(name);
     }

@@ -55,8 +55,8 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
     /// <param name="cancellationToken">Cancels all runs, and prevents further ones.</param>
     /// <returns>
     /// Completes when the token is cancelled or the member leaves, and all runs have returned. Fails if the node of this process halts.
-    /// A run that throws is logged, and starts again after 1 s, 2 s, 4 s, 8 s and then every 10 s. From its third failure in a row, its
-    /// partition moves to another member, if there is one at which no work fails. The other partitions continue.
+    /// A run that throws is logged, and starts again after 1 s, 2 s, 4 s, 8 s and then every 10 s. From its third failure in a row, each
+    /// failure passes its partition to the next member, until it makes progress. The other partitions continue.
     /// </returns>
     /// <exception cref="InvalidOperationException">The group has no partitions; or it has a timeout, so use a context.</exception>
     public Task RunWhileOwnerAsync(Func<OwnedPartition, CancellationToken, Task> work, CancellationToken cancellationToken = default)

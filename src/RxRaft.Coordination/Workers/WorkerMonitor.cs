@@ -29,6 +29,8 @@ internal static class WorkerMonitor
     /// <summary>These states end by themselves in a healthy system, so they must last before they raise the alarm.</summary>
     private static bool IsIdle(PartitionState state) => state is PartitionState.Unowned or PartitionState.Stuck;
 
+    private static bool NeedsAlarm(PartitionRecord record) => record is { Failure.NeedsAlarm: true } or { HeldUntil: not null };
+
     private static string? Describe(Survey survey)
     {
         var groups = survey.Groups.Where(group => group.HasFailingWork || group.IdleSamples >= AlarmSamples).ToList();
@@ -41,7 +43,7 @@ internal static class WorkerMonitor
         var group = table.Groups[survey.Name];
         var problems = group.GetPartitions()
             .Select(one => IsIdle(one.State) && survey.IdleSamples >= AlarmSamples ? one
-                : (one.Number, State: group.GetRecord(one.Number).Failure is { NeedsAlarm: true } ? PartitionState.Failing : default))
+                : (one.Number, State: NeedsAlarm(group.GetRecord(one.Number)) ? PartitionState.Failing : default))
             .Where(one => one.State != PartitionState.Working)
             .GroupBy(one => one.State, one => one.Number)
             .Select(same => $"{ListNumbers(same)} ({DescribeCause(table, group, same.Key, group.GetRecord(same.First()))})");
@@ -53,6 +55,8 @@ internal static class WorkerMonitor
 
     private static string DescribeCause(WorkerTable table, GroupState group, PartitionState state, PartitionRecord first)
     {
+        if (first is { HeldUntil: not null } or { Assignment.IsOffer: true })
+            return $"the work waits after {CrashLoop.Error}: find out why its owners keep dying";
         if (state == PartitionState.Unowned)
             return group.Members.Values.Select(member => member.FailedCheck).FirstOrDefault(name => name is not null) is { } check
                 ? $"no owner, and the health check '{check}' is unhealthy: see the workers' logs"
@@ -82,7 +86,8 @@ internal static class WorkerMonitor
                 let own = table.Groups[name]
                 where own.NeedsOwners
                 let isIdle = own.OwnedCount < own.Partitions || !own.Stuck.IsEmpty
-                let isFailing = own.Records.Values.Any(record => record.Failure is { NeedsAlarm: true })
+                    || own.Records.Values.Any(record => record.Assignment is { IsOffer: true })
+                let isFailing = own.Records.Values.Any(NeedsAlarm)
                 where isIdle || isFailing
                 select new GroupSurvey(name, isFailing, isIdle ? before.GetValueOrDefault(name) + 1 : 0);
             return new(table, [.. groups]);

@@ -42,10 +42,10 @@ internal sealed record WorkerSchedule : IReducer<WorkerSchedule, WorkerInput, Wo
     /// <summary>The kind of the latest obstacle that was logged, until a report is applied. Retries must not fill the log.</summary>
     private WorkerNotice? LastNotice { get; init; }
 
-    /// <summary>The end of the backoff after a lease or a report that has failed.</summary>
     /// <summary>Whether no lease has failed or ended so far. A first request that is still under way is no problem.</summary>
     private bool IsStarting => Epoch == 1;
 
+    /// <summary>The end of the backoff after a lease or a report that has failed.</summary>
     private MonotonicTime RetryAt { get; init; } = MonotonicTime.Never;
 
     /// <summary>When the members that were refused try again.</summary>
@@ -227,11 +227,11 @@ internal sealed record WorkerSchedule : IReducer<WorkerSchedule, WorkerInput, Wo
             : adjusted;
     }
 
-    /// <remarks>A fresh assignment needs no report. For any other, the cluster may wait for a release, or know an old state.</remarks>
+    /// <remarks>A fresh assignment needs no report. For any other, the cluster may wait for an answer, or know an old state.</remarks>
     private Next Reassign(LocalMember member, int number, MonotonicTime now)
     {
         var needsReport = member.Assignments.GetValueOrDefault(number) is { } assignment
-            && (assignment.Revocation is not null || assignment.Token != assignment.FirstToken
+            && (assignment.Revocation is not null || assignment.IsOffer || assignment.Token != assignment.FirstToken
                 || member.Works.Values.Any(work => work.Find(number).IsStuck));
         return (needsReport ? this with { Unsent = Unsent.Add(member.Key.Id, number) } : this)
             .ForEach(member.Works.Keys, (one, work) => one.Adjust(new(member.Key.Id, work, number), now));
@@ -240,7 +240,7 @@ internal sealed record WorkerSchedule : IReducer<WorkerSchedule, WorkerInput, Wo
     /// <summary>Tells a supervisor whether its work should run.</summary>
     private Next Adjust(RunKey run, MonotonicTime now) =>
         Members.GetValueOrDefault(run.Member) is { } member && member.Works.GetValueOrDefault(run.Work) is { IsEnding: false }
-        && member.Assignments.GetValueOrDefault(run.Partition) is { Revocation: null } assignment
+        && member.Assignments.GetValueOrDefault(run.Partition) is { Revocation: null, IsOffer: false } assignment
             ? Supervise(run, new SupervisorInput.Granted(assignment.Token, assignment.History), now)
             : Supervise(run, new SupervisorInput.Withdrawn(), now);
 

@@ -165,6 +165,7 @@ internal sealed class WorkerStateMachine(WorkerLimits limits)
         var member = table.FindGroup(name)?.Members.GetValueOrDefault(id);
         if (id == Guid.Empty || (member is not null && member.Holder != lease.Holder)) return "The id of the member is in use";
 
+        if (member is null && table.FindGroup(name) is not null) table.Edit(name).TakeBackDeaths(lease.Holder);
         if (report.HasLeft)
         {
             if (member is not null) table.Edit(name).Remove(id, hasDied: false);
@@ -174,6 +175,8 @@ internal sealed class WorkerStateMachine(WorkerLimits limits)
         if (member is null && Admit(table, report) is { IsSome: true } problem) return problem;
         if (member is null) table.Edit(name).Join(report, lease.Holder, table.Leases.Entries[lease].Lifetime);
         var failedCheck = report.FailedCheck is null ? null : ForeignNames.Clean(report.FailedCheck);
+        if (failedCheck is not null && member is { FailedCheck: null })
+            foreach (var number in member.Owned) table.Edit(name).RecordFailedCheck(number, failedCheck);
         table.Edit(name).SetReadiness(id, report.HasWork && report.Partitions > 0, failedCheck);
         return None;
     }

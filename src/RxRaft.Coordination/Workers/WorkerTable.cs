@@ -15,7 +15,7 @@ internal sealed record WorkerTable
     public ImmutableSortedDictionary<string, GroupState> Groups { get; init; } =
         ImmutableSortedDictionary.Create<string, GroupState>(StringComparer.Ordinal);
 
-    /// <summary>The waits of members, and of groups without members, by their ends.</summary>
+    /// <summary>The next wait of each member and each group, by their ends.</summary>
     public ImmutableSortedSet<GroupReview> Reviews { get; init; } = [];
 
     /// <summary>The sum over all groups.</summary>
@@ -49,7 +49,7 @@ internal sealed record ProcessState(LeaseId Lease, long Sequence, ulong Node)
 {
     public ImmutableSortedSet<MemberKey> Members { get; init; } = [];
 
-    /// <summary>The number of partitions that it has or is about to get, in all groups.</summary>
+    /// <summary>The number of partitions whose home it is, in all groups.</summary>
     public int Load { get; init; }
 
     /// <summary>Each change of its <see cref="ProcessView"/> issues a new one, which its renewals must show.</summary>

@@ -101,10 +101,8 @@ internal static class WorkersPart
     {
         MemberStanding.NoWork => "no work",
         MemberStanding.OtherNumber => $"wants {member.Partitions} partitions",
-        MemberStanding.Failing => "failing",
-        MemberStanding.Cooldown or MemberStanding.AwaitsProbe or MemberStanding.Probing => $"quarantined after {member.QuarantineCause}",
         MemberStanding.Unhealthy => $"unhealthy: {member.FailedCheck}",
-        MemberStanding.Waiting or MemberStanding.Draining => "waiting",
+        MemberStanding.Draining => "draining",
         MemberStanding.Ready => "ready",
         _ => throw Unreachable.Case(member.Standing),
     };
@@ -115,7 +113,8 @@ internal static class WorkersPart
         let member = own.Members[record.Owner!.Value]
         let number = record.Assignment!.Number
         let since = record.KeepsFailing ? TextFormat.Invariant($" since {record.Failure!.SinceDate:u}: {record.Failure.Error}") : ""
-        let state = GetName(own.GetState(number)) + since
+        let home = record is { LeavesAt: not null, Home: { } id } ? table.Leases.Entries[table.GetLease(own.Members[id])].Process : null
+        let state = GetName(own.GetState(number)) + since + (home is null ? "" : $", away from {home}")
         let holder = table.Leases.Describe(table.GetLease(member), record.Since, now)
         select (string[])[name, $"{number}", member.Value, state, $"{record.Assignment!.Token}", .. holder];
 }
@@ -146,10 +145,7 @@ internal sealed record MemberView(Guid Id, MemberStanding Restriction, Immutable
 {
     /// <summary>Returns the standing of a member if its process should log that, and otherwise <c>Ready</c>.</summary>
     public static MemberStanding GetRestriction(MemberState? member) =>
-        member?.Standing is MemberStanding.Waiting or MemberStanding.Cooldown or MemberStanding.Draining or MemberStanding.OtherNumber
-            or MemberStanding.Unhealthy
-            ? member.Standing
-            : MemberStanding.Ready;
+        member is null or { Standing: MemberStanding.NoWork } ? MemberStanding.Ready : member.Standing;
 }
 
 /// <summary>The partitions of one member.</summary>

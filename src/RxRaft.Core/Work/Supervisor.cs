@@ -25,7 +25,7 @@ internal sealed record Supervisor(bool ReportsProgress = false) : IReducer<Super
     /// <summary>The failures since the latest progress, including those at earlier owners.</summary>
     public Option<FailureStreak> Failures { get; private init; }
 
-    /// <summary>Whether the work has failed, or was granted as a probe, and has made no progress since.</summary>
+    /// <summary>Whether the work has failed, or was granted with a history, and has made no progress since.</summary>
     public bool AwaitsProgress { get; private init; }
 
     public bool IsStuck => Phase is WorkPhase.Stopping { IsStuck: true };
@@ -119,7 +119,6 @@ internal sealed record Supervisor(bool ReportsProgress = false) : IReducer<Super
         Failures = history is { Failures: > 0 and var count } ? new FailureStreak(count, now, now, Error: "") : None,
         AwaitsProgress = history is not null,
         NotBefore = now + (history?.Delay ?? TimeSpan.Zero),
-        ReportsProgress = ReportsProgress || history is { ReportsProgress: true },
     };
 
     private Next Start(MonotonicTime now) =>
@@ -156,8 +155,7 @@ internal sealed record FailureStreak(int Count, MonotonicTime Since, MonotonicTi
 /// <summary>What the next owner of work must know, if the work has to show progress there.</summary>
 /// <param name="Failures">The number of failures since its latest progress.</param>
 /// <param name="Delay">What is left of its backoff.</param>
-/// <param name="ReportsProgress">See <see cref="Supervisor.ReportsProgress"/>.</param>
-internal sealed record WorkHistory(int Failures, TimeSpan Delay, bool ReportsProgress);
+internal sealed record WorkHistory(int Failures, TimeSpan Delay);
 
 internal abstract record WorkPhase
 {

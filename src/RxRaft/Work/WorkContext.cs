@@ -28,8 +28,8 @@ public sealed class WorkContext
     /// <summary>Says that the work has succeeded in one round. Call it also after a round that has found nothing to do.</summary>
     /// <remarks>
     /// Progress ends a streak of failures with its backoff and its alarm, and restarts the progress timeout. Once work has called this,
-    /// a long run no longer counts as progress. Work that must complete, such as one occurrence of a schedule, only restarts its
-    /// timeout. After the first call of a run, a call costs at most a reading of the clock.
+    /// a long run at the same owner no longer counts as progress. Work that must complete, such as one occurrence of a schedule, only
+    /// restarts its timeout. After the first call of a run, a call costs at most a reading of the clock.
     /// </remarks>
     public void ReportProgress()
     {

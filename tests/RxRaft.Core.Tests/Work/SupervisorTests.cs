@@ -62,12 +62,12 @@ public sealed class SupervisorTests
     [Fact]
     public void Next_owner_waits_for_the_rest_of_the_backoff_and_continues_the_streak()
     {
-        run.Given(new Granted(2, new(Failures: 3, TimeSpan.FromSeconds(2), ReportsProgress: true)), new Interrupted());
-        Assert.Equal([(2_000, Start)], run.WaitUntil(600_000));
+        run.Given(new Granted(2, new(Failures: 3, TimeSpan.FromSeconds(2))), new Interrupted());
+        Assert.Equal([(2_000, Start)], run.WaitUntil(60_000));
 
         run.Given(Failure);
 
-        Assert.Equal((4, (608_000.0, Start)), (Failures, Assert.Single(run.WaitUntil(700_000))));
+        Assert.Equal((4, (68_000.0, Start)), (Failures, Assert.Single(run.WaitUntil(70_000))));
     }
 
     [Theory]

@@ -15,7 +15,7 @@ public sealed class ServiceHealthTests : IDisposable
     private readonly WorkerFleet fleet = new();
     private readonly System.Collections.Generic.HashSet<string> cutOff = [];
     private readonly List<string> rounds = [], starts = [];
-    private bool isCheckHanging;
+    private bool isCheckHanging, reportsProgress = true;
 
     public void Dispose() => fleet.Dispose();
 
@@ -47,6 +47,57 @@ public sealed class ServiceHealthTests : IDisposable
         cutOff.Clear();
         fleet.Advance(8);
         Assert.Equal("", fleet.Alarm);
+    }
+
+    [Fact]
+    public void Service_stays_where_it_works()
+    {
+        cutOff.Add("a");
+        Action<WorkOptions> configure = work => work.ProgressTimeout = TimeSpan.FromSeconds(2);
+        void Register(RaftClusterBuilder raft) => raft.AddSingletonService<Poller>("x", configure).AddSingletonService<Poller>("y");
+        foreach (var name in new[] { "a", "b" }) Add(name, Register);
+        fleet.Advance(20);
+        cutOff.Clear();
+
+        Add("c", Register);
+        fleet.Advance(150);
+
+        Assert.Equal("aaaab", string.Concat(starts));
+    }
+
+    [Fact]
+    public void Work_that_its_health_check_passes_around_raises_the_alarm_until_it_makes_progress()
+    {
+        reportsProgress = false;
+        foreach (var name in new[] { "a", "b" }) Add(name, raft => raft.AddSingletonService<Poller>("orders", NameHealthCheck));
+        for (var move = 0; move < 5; move++)
+        {
+            cutOff.Add(starts[^1]);
+            fleet.Advance(12);
+            cutOff.Clear();
+        }
+
+        Assert.Contains("last with the health check 'database'", fleet.Alarm, StringComparison.Ordinal);
+        reportsProgress = true;
+        fleet.Advance(4);
+        Assert.Equal("", fleet.Alarm);
+    }
+
+    [Fact]
+    public void Job_is_not_slowed_down_by_owners_that_were_only_cut_off()
+    {
+        var replicas = "ab".ToDictionary(name => $"{name}", name => Add($"{name}", raft => raft.AddJob<Poller>("orders", "0 * * * * *")));
+        fleet.Advance(60);
+        for (var cut = 1; cut <= 6; cut++)
+        {
+            var owner = replicas[starts[^1]];
+            fleet.Cluster.Isolate(owner);
+            fleet.Advance(12);
+            Assert.Equal(1 + cut, starts.Count);
+
+            fleet.Cluster.Reconnect(owner);
+            fleet.Advance(5);
+        }
     }
 
     [Fact]
@@ -167,7 +218,7 @@ public sealed class ServiceHealthTests : IDisposable
                 if (test.cutOff.Contains(process)) continue;
 
                 test.rounds.Add(process);
-                work.ReportProgress();
+                if (test.reportsProgress) work.ReportProgress();
             }
         }
 

@@ -19,46 +19,45 @@ public sealed class UnhealthyWorkerTests : IDisposable
     [Fact]
     public void Partitions_of_a_member_whose_work_throws_go_to_healthy_members()
     {
-        var unhealthy = StartWithUnhealthyMember();
+        StartWithUnhealthyMember();
 
         fleet.Advance(7);
         Assert.Equal("a6 b6", fleet.Shares);
 
         fleet.Advance(40);
-        Assert.Contains("gets no further partitions", fleet.GetHealth(unhealthy).Description, StringComparison.Ordinal);
-        Assert.Equal("", fleet.Alarm);
+        var owners = fleet.Operate(operations => operations.DescribePartsAsync(maxRows: 12, default))[1].Rows;
+        Assert.Equal((4, ""), (owners.Count(row => row[3] == "working, away from c"), fleet.Alarm));
     }
 
     [Fact]
-    public void Member_that_stays_unhealthy_costs_one_partition_a_restart_each_minute()
+    public void Member_that_stays_unhealthy_gets_one_try_with_its_share_after_one_minute_and_after_two_more()
     {
         StartWithUnhealthyMember();
-        fleet.Advance(100);
+        fleet.Advance(10);
         fleet.Starts.Clear();
 
-        Assert.InRange(fleet.CountFewestServed(seconds: 200), 11, 12);
+        Assert.Equal(8, fleet.CountFewestServed(seconds: 300));
 
-        Assert.InRange(fleet.Starts.Count(run => run.Worker == "c"), 2, 4);
-        Assert.Equal(2 * fleet.Starts.Count(run => run.Worker == "c"), fleet.Starts.Count);
+        Assert.Equal((2 * 4, 4 * 4), (fleet.Starts.Count(run => run.Worker == "c"), fleet.Starts.Count));
     }
 
     [Theory]
-    [InlineData(true, 35), InlineData(false, 215)]
-    public void Member_that_has_recovered_gets_its_share_back_when_its_probe_makes_progress(bool reportsProgress, int seconds)
+    [InlineData(true), InlineData(false)]
+    public void Member_that_has_recovered_gets_its_share_back_a_minute_after_the_progress_elsewhere(bool reportsProgress)
     {
         fleet.ReportsProgress = reportsProgress;
         var unhealthy = StartWithUnhealthyMember();
-        fleet.Advance(reportsProgress ? 30 : 215);
+        fleet.Advance(reportsProgress ? 30 : 210);
 
         fleet.Behave = _ => null;
-        fleet.Advance(seconds);
+        fleet.Advance(reportsProgress ? 38 : 38 + 9);       // the clock that measures the 3 minutes may drift
 
         Assert.Equal(("a4 b4 c4", HealthStatus.Healthy), (fleet.Shares, fleet.GetHealth(unhealthy).Status));
         Assert.Empty(fleet.Overlaps);
     }
 
     [Fact]
-    public void Probes_raise_no_alarm_for_work_that_reports_nothing_and_runs_well_at_its_owner()
+    public void Tries_at_home_raise_no_alarm_for_work_that_reports_nothing_and_runs_well_at_its_owner()
     {
         fleet.ReportsProgress = false;
         fleet.Behave = run => run.Worker == "a" ? null : throw new IOException();
@@ -67,22 +66,6 @@ public sealed class UnhealthyWorkerTests : IDisposable
         fleet.Advance(240);
 
         for (var sample = 0; sample < 60; sample++, fleet.Advance(10)) Assert.Equal("", fleet.Alarm);
-    }
-
-    [Fact]
-    public void Quarantine_of_a_member_that_has_its_share_ends_without_a_probe()
-    {
-        fleet.Behave = run => run.Worker == "a" ? throw new IOException() : null;
-        fleet.Add("a", partitions: 1);
-        fleet.Add("b", partitions: 1);
-
-        fleet.Advance(30);
-        Assert.Contains("quarantined after IOException", GetCells());
-        fleet.Advance(40);
-        Assert.Equal(2, GetCells().Count(cell => cell == "ready"));
-
-        IEnumerable<string> GetCells() => fleet.Operate(operations => operations.DescribePartsAsync(maxRows: 10, default))
-            .SelectMany(table => table.Rows).SelectMany(row => row);
     }
 
     [Fact]
@@ -109,41 +92,27 @@ public sealed class UnhealthyWorkerTests : IDisposable
     [Fact]
     public void Partition_passes_all_unhealthy_members_until_it_finds_the_healthy_one()
     {
-        fleet.Behave = run => run.Worker == "e" ? null : throw new IOException();
         foreach (var name in "abcde") fleet.Add($"{name}", partitions: 1);
 
-        fleet.Advance(5 + 3 + 4 + 8 + 2 * 10);
+        fleet.Behave = run => run.Worker == "e" ? null : throw new IOException();
+        fleet.Interrupt();
+        fleet.Advance(7 + 3 * 10);
 
         Assert.Equal("e1", fleet.Shares);
     }
 
     [Theory]
     [InlineData("abcde", 16), InlineData("abcdefghij", 32)]
-    public void One_healthy_member_does_all_the_work_of_many_unhealthy_ones(string members, int partitions)
+    public void Each_partition_finds_the_one_healthy_member_among_many(string members, int partitions)
     {
         fleet.Behave = run => run.Worker == "a" ? null : throw new IOException();
         foreach (var name in members) fleet.Add($"{name}", partitions);
 
-        fleet.Advance(120);
+        fleet.Starts.RemoveAll(run => !fleet.Running.Contains(run));
 
-        Assert.InRange(fleet.CountFewestServed(seconds: 60), partitions - members.Length + 1, partitions);
-        Assert.Equal("", fleet.Alarm);
-    }
+        fleet.Advance(7 + 10 * (members.Length - 1));
 
-    [Theory]
-    [InlineData(3), InlineData(12)]
-    public void Partition_that_fails_only_at_one_member_settles_at_another(int partitions)
-    {
-        fleet.Add("b", partitions, "jobs", "other");
-        fleet.Behave = run => run.Worker == "a" && run.Partition == partitions - 1 ? throw new IOException() : null;
-        var picky = fleet.Add("a", partitions);
-        fleet.Advance(180);
-        fleet.Starts.Clear();
-
-        fleet.Advance(120);
-
-        Assert.Equal((0, HealthStatus.Healthy), (fleet.Starts.Count, fleet.GetHealth(picky).Status));
-        Assert.Equal(2 * partitions, fleet.Running.Count);
+        Assert.Equal(partitions, fleet.Starts.Where(run => run.Worker == "a").DistinctBy(run => run.Partition).Count());
     }
 
     [Theory]
@@ -182,30 +151,9 @@ public sealed class UnhealthyWorkerTests : IDisposable
         }
     }
 
-    [Fact]
-    public void Probe_that_fails_at_the_last_member_raises_the_alarm()
-    {
-        fleet.Behave = run => run.Worker == "a" ? throw new IOException() : null;
-        var healthy = fleet.Add("b", partitions: 2);
-        fleet.Add("a", partitions: 2);
-        fleet.Advance(30);
-        var probe = new TaskCompletionSource();
-        fleet.Behave = run => run.Worker == "a" ? probe.Task : null;
-        fleet.Cluster.RunUntil(_ => fleet.Shares == "a1 b1", TimeSpan.FromMinutes(1));
-        var tried = fleet.Running.Single(run => run.Worker == "a").Partition;
-        fleet.Behave = run => run.Partition == tried ? probe.Task : null;
-        fleet.Cluster.Stop(healthy);
-        fleet.Advance(1);
-
-        fleet.Cluster.Invoke(fleet.Leader, _ => probe.SetException(new IOException()));
-        fleet.Advance(40);
-
-        Assert.Contains($"{tried} (the work keeps failing", fleet.Alarm, StringComparison.Ordinal);
-    }
-
     [Theory]
     [InlineData(12), InlineData(13), InlineData(14)]
-    public void Partition_that_fails_everywhere_moves_at_most_one_other_and_raises_the_alarm(int partitions)
+    public void Partition_that_fails_everywhere_moves_no_other_and_raises_the_alarm(int partitions)
     {
         fleet.Behave = run => run.Partition == 5 ? throw new FormatException() : null;
         foreach (var name in "abc") fleet.Add($"{name}", partitions);
@@ -213,85 +161,63 @@ public sealed class UnhealthyWorkerTests : IDisposable
 
         fleet.Advance(100);
 
-        Assert.InRange(fleet.Starts.Count(run => run.Partition != 5), 0, partitions == 12 ? 0 : 1);
+        Assert.All(fleet.Starts, run => Assert.Equal(5, run.Partition));
         Assert.Equal(partitions - 1, fleet.Running.Count);
         Assert.StartsWith("In the group 'jobs', these partitions are not served: 5 (the work keeps failing", fleet.Alarm);
     }
 
     [Theory]
     [InlineData(10), InlineData(20), InlineData(100)]
-    public void All_work_continues_in_its_place_after_an_outage_of_its_store(int seconds)
+    public void All_work_continues_and_returns_home_after_an_outage_of_its_store(int seconds)
     {
-        var failure = new TaskCompletionSource();
-        fleet.Behave = _ => failure.Task;
         SimulatedClient[] workers = [.. "abc".Select(name => fleet.Add($"{name}"))];
-        fleet.Cluster.Invoke(workers[0], _ => failure.SetException(new IOException()));
+        var homes = fleet.Running.ToDictionary(run => run.Partition, run => run.Worker);
+        fleet.Behave = _ => throw new IOException();
+        fleet.Interrupt();
         fleet.Advance(seconds);
 
         fleet.Behave = _ => null;
         fleet.Advance(13);
 
         Assert.All(workers, worker => Assert.Equal(HealthStatus.Healthy, fleet.GetHealth(worker).Status));
-        Assert.Equal(("a4 b4 c4", ""), (fleet.Shares, fleet.Alarm));
-    }
-
-    [Fact]
-    public void Worker_that_dies_after_each_start_gets_no_share_until_it_survives()
-    {
-        SimulatedClient[] workers = [.. "abc".Select(name => fleet.Add($"{name}"))];
-        for (var round = 0; round < 30; round++)
-        {
-            fleet.Kill(workers[2]);
-            fleet.Advance(1);
-            fleet.Cluster.Restart(workers[2]);
-            fleet.Advance(1);
-            if (round > 12) Assert.Equal("a6 b6", fleet.Shares);
-        }
-
-        fleet.Advance(40);
-
-        Assert.Equal("a4 b4 c4", fleet.Shares);
-    }
-
-    [Fact]
-    public void Worker_that_has_died_before_the_end_of_its_wait_gets_no_share()
-    {
-        SimulatedClient[] workers = [.. "abc".Select(name => fleet.Add($"{name}"))];
-        for (var round = 0; round < 6; round++)
-        {
-            fleet.Kill(workers[2]);
-            fleet.Cluster.Restart(workers[2]);
-            var served = fleet.CountFewestServed(seconds: 25);
-            if (round > 3) Assert.Equal(12, served);
-        }
-    }
-
-    [Fact]
-    public void Workers_that_start_together_after_a_crash_loop_keep_their_shares_when_the_first_wait_ends()
-    {
-        foreach (var name in "xy") fleet.Kill(fleet.Add($"{name}"));
-        fleet.Advance(12);
-        foreach (var name in "abcd") fleet.Add($"{name}");
-        fleet.Starts.Clear();
-
+        Assert.Equal((12, ""), (fleet.Running.Count, fleet.Alarm));
         fleet.Advance(60);
-
-        Assert.Equal(("a3 b3 c3 d3", 0), (fleet.Shares, fleet.Starts.Count));
+        Assert.Equal(homes, fleet.Running.ToDictionary(run => run.Partition, run => run.Worker));
     }
 
     [Fact]
-    public void Only_worker_does_not_wait_after_a_crash_loop()
+    public void Worker_in_a_crash_loop_gets_a_share_at_each_start_and_leaves_no_trace()
     {
-        var worker = fleet.Add("a");
-        for (var round = 0; round < 3; round++)
+        SimulatedClient[] workers = [.. "abc".Select(name => fleet.Add($"{name}"))];
+        for (var round = 0; round < 8; round++)
         {
-            fleet.Kill(worker);
-            fleet.Advance(12);
-            fleet.Cluster.Restart(worker);
-            fleet.Advance(1);
-        }
+            fleet.Kill(workers[2]);
+            fleet.Advance(11);
+            Assert.Equal("a6 b6", fleet.Shares);
 
-        Assert.Equal("a12", fleet.Shares);
+            fleet.Cluster.Restart(workers[2]);
+            fleet.Advance(3);
+            Assert.Equal("a4 b4 c4", fleet.Shares);
+        }
+    }
+
+    [Fact]
+    public void Alarm_ends_after_a_rollback_to_work_that_reports_nothing()
+    {
+        var bad = fleet.Cluster.AddClient("bad", services => services.AddRaftClient(_ => { }).AddWorkers());
+        fleet.Advance(1);
+        fleet.Cluster.Invoke(bad, services => services.GetRequiredService<RaftWorkers>()
+            .Join("jobs", partitions: 1, configure: work => work.ProgressTimeout = TimeSpan.FromMinutes(1))
+            .RunWhileOwnerAsync((_, _, _) => throw new IOException()));
+        fleet.Advance(60);
+        Assert.NotEqual("", fleet.Alarm);
+
+        fleet.ReportsProgress = false;
+        fleet.Add("good", partitions: 1);
+        fleet.Cluster.Stop(bad);
+        fleet.Advance(195);
+
+        Assert.Equal("", fleet.Alarm);
     }
 
     [Fact]

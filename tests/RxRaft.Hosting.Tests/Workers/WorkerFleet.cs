@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using System.IO;
 using System.Linq;
 using System.Threading;
 using System.Threading.Tasks;
@@ -73,6 +74,14 @@ internal sealed class WorkerFleet : IDisposable
         Running.RemoveAll(run => run.Worker == worker.Name);
     }
 
+    /// <summary>Lets the runs throw that work until they are cancelled.</summary>
+    /// <param name="worker">Null for those of all workers.</param>
+    public void Interrupt(string? worker = null)
+    {
+        foreach (var run in Running.Where(run => run.Worker == (worker ?? run.Worker)))
+            run.Time.CreateTimer(_ => run.End.TrySetException(new IOException()), state: null, TimeSpan.Zero, Timeout.InfiniteTimeSpan);
+    }
+
     public void InterruptCluster(double seconds)
     {
         foreach (var node in Cluster.Nodes) Cluster.Crash(node);
@@ -112,7 +121,6 @@ internal sealed class WorkerFleet : IDisposable
 
     private async Task WorkAsync(Run run, WorkContext context, CancellationToken stop)
     {
-        var time = run.Time;
         var others = Running.Where(other => other.Group == run.Group);
         if (others.Any(other => other.Partition == run.Partition || other.Partitions != run.Partitions)) Overlaps.Add(run);
         Starts.Add(run);
@@ -121,7 +129,7 @@ internal sealed class WorkerFleet : IDisposable
         {
             var behavior = Behave(run);
             if (behavior is null && ReportsProgress) context.ReportProgress();
-            await (behavior ?? Task.Delay(Timeout.InfiniteTimeSpan, time, stop));
+            await (behavior ?? run.End.Task.WaitAsync(stop));
             while (RepeatsBehavior && !stop.IsCancellationRequested) await Behave(run)!;
         }
         finally
@@ -130,7 +138,10 @@ internal sealed class WorkerFleet : IDisposable
         }
     }
 
-    internal sealed record Run(string Worker, string Group, int Partition, int Partitions, TimeProvider Time);
+    internal sealed record Run(string Worker, string Group, int Partition, int Partitions, TimeProvider Time)
+    {
+        public TaskCompletionSource End { get; } = new();
+    }
 
     private sealed class Job(Func<CancellationToken, Task> run) : BackgroundService
     {

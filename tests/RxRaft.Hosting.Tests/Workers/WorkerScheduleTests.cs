@@ -63,7 +63,7 @@ public sealed class WorkerScheduleTests
     public void Partition_has_made_progress_only_when_each_of_its_works_has()
     {
         run.Given(new WorkAdded(Member, Work: 2), new ReportApplied(2, default));
-        run.Given(Assign(Owned with { History = new(Failures: 3, Delay: default, ReportsProgress: true) }));
+        run.Given(Assign(Owned with { History = new(Failures: 3, Delay: default) }));
 
         Assert.False(Assert.Single(GetReport(new RunChanged(Run, new SupervisorInput.Progressed())).Partitions).HasProgress);
         run.Given(new ReportApplied(3, default));

@@ -163,24 +163,90 @@ public sealed class WorkerStateMachineTests
         ReleaseAll();
 
         Assert.Equal((GetKey(2).Id, TimeSpan.Zero), (Group.Records[0].Owner, Group.Records[0].Failure!.Since));
-        Assert.Equal(new(Failures: 3, TimeSpan.FromSeconds(3), ReportsProgress: false), Group.Records[0].Assignment!.History);
+        Assert.Equal(new(Failures: 3, TimeSpan.FromSeconds(3)), Group.Records[0].Assignment!.History);
+    }
+
+    [Theory]
+    [InlineData(2), InlineData(3), InlineData(6), InlineData(7)]
+    public void Failing_partition_reaches_each_member_once_before_it_is_at_home_again(int members)
+    {
+        partitions = 20;
+        foreach (var member in Enumerable.Range(1, members)) Join(member);
+        ReleaseAll();
+
+        foreach (var number in Enumerable.Range(0, partitions))
+        {
+            var owners = Enumerable.Range(3, members).Select(failures => FailAndMove(number, failures)).ToList();
+
+            Assert.Equal((members, Group.Records[number].Home), (owners.Distinct().Count(), owners[^1]));
+        }
     }
 
     [Fact]
-    public void Work_that_fails_at_all_members_stays_where_it_is()
+    public void Stay_away_from_home_doubles_up_to_15_minutes_and_progress_at_home_resets_it()
     {
-        Join(1);
+        StartAwayFromHome();
+        foreach (var minutes in new[] { 1, 2, 4, 8, 15, 15 })
+        {
+            Assert.Equal(minutes, CountMinutesAway());
+            FailAndMove(number: 0, failures: 1);
+        }
+
+        CountMinutesAway();
+        ReportOn(0, report => report with { HasProgress = true });
+        Assert.Equal(Group.Records[0].Home, FailAndMove(number: 0, failures: 2));
+        FailAndMove(number: 0, failures: 3);
+        Assert.Equal(1, CountMinutesAway());
+    }
+
+    [Fact]
+    public void New_home_resets_the_stay()
+    {
+        StartAwayFromHome();
+        CountMinutesAway();
+        FailAndMove(number: 0, failures: 1);
+        ReportOn(0, report => report with { HasProgress = true });
         Join(2);
-        ReleaseAll();
-        var before = GetTokens(1).Concat(GetTokens(2)).ToList();
 
-        for (var failures = 1; failures <= 5; failures++)
-            foreach (var number in Enumerable.Range(0, 4))
-                Fail(number, failures);
-        foreach (var number in Enumerable.Range(0, 4)) ReportOn(number, report => report with { HasProgress = true });
+        Report(1, CreateMember(1) with { HasLeft = true });
 
-        Assert.Equal(before, GetTokens(1).Concat(GetTokens(2)));
-        Assert.All(Group.Members.Values, member => Assert.Equal(MemberStanding.Ready, member.Standing));
+        Assert.Equal(1, CountMinutesAway());
+    }
+
+    [Fact]
+    public void Partition_that_is_stuck_at_every_member_moves_only_with_a_backoff()
+    {
+        StartAwayFromHome();
+
+        ReportOn(0, report => report with { IsStuck = true });
+        Wait(seconds: 9);
+        Assert.Single(GetTokens(3));
+        Wait(seconds: 1);
+        Assert.Empty(GetTokens(3));
+    }
+
+    [Theory]
+    [InlineData(1), InlineData(2), InlineData(3), InlineData(4), InlineData(5), InlineData(6), InlineData(7), InlineData(8)]
+    public void Whatever_one_partition_throws_all_others_have_the_same_owners(ulong seed)
+    {
+        var (faulty, sound) = (new WorkerStateMachineTests { partitions = 9 }, new WorkerStateMachineTests { partitions = 9 });
+        var (random, stepsAway) = (new SeededRandom(seed), 0);
+        for (var step = 0; step < 2_000; step++)
+        {
+            var (change, member) = (random.NextUInt64(), 1 + random.NextInt(6));
+            faulty.ChangeAtRandom(new(change), member);
+            sound.ChangeAtRandom(new(change), member);
+            faulty.Fail(number: 0, failures: 1 + random.NextInt(5));
+            faulty.ReportOn(0, report => report with { IsReleased = true });
+
+            Assert.Equal(GetOwners(sound).Skip(1), GetOwners(faulty).Skip(1));
+            if (GetOwners(sound).First() != GetOwners(faulty).First()) stepsAway++;
+        }
+
+        Assert.InRange(stepsAway, 500, 2_000);
+
+        static IEnumerable<Guid?> GetOwners(WorkerStateMachineTests world) =>
+            Enumerable.Range(0, 9).Select(number => world.table.Groups.GetValueOrDefault("g")?.GetRecord(number).Owner);
     }
 
     [Fact]
@@ -298,6 +364,36 @@ public sealed class WorkerStateMachineTests
 
     private void Fail(int number, int failures) => ReportOn(number, report => report with { Failures = failures, Error = "IOException" });
 
+    /// <returns>The next owner.</returns>
+    private Guid? FailAndMove(int number, int failures)
+    {
+        Fail(number, failures);
+        ReleaseAll();
+        return Group.Records[number].Owner;
+    }
+
+    /// <summary>The only partition has its home at member 1, and has been passed on to member 3.</summary>
+    private void StartAwayFromHome()
+    {
+        partitions = 1;
+        Join(1);
+        Join(3);
+        FailAndMove(number: 0, failures: 3);
+    }
+
+    private int CountMinutesAway()
+    {
+        ReportOn(0, report => report with { HasProgress = true });
+        var minutes = 0;
+        for (; minutes < 60 && Group.Records[0].Owner != Group.Records[0].Home; minutes++)
+        {
+            Wait(seconds: 60);
+            ReleaseAll();
+        }
+
+        return minutes;
+    }
+
     private void ReleaseAll()
     {
         foreach (var number in Group.Records.Keys) ReportOn(number, report => report with { IsReleased = true });
@@ -318,6 +414,7 @@ public sealed class WorkerStateMachineTests
             () => Join(member),
             () => Join(member),
             () => Report(member, CreateMember(member) with { HasWork = random.NextBool(0.5), HasLeft = random.NextBool(0.3) }),
+            () => Report(member, CreateMember(member) with { FailedCheck = random.NextBool(0.3) ? "database" : null }),
             () => Kill(random.NextBool(0.3) ? member : 0),
             () => Apply(new WorkerCommand.Drain((ulong)random.NextInt(20))),
             () => Wait(random.NextInt(30)),
@@ -339,30 +436,29 @@ public sealed class WorkerStateMachineTests
         foreach (var (id, member) in group.Members)
         {
             Assert.Equal(Find(record => record.Owner == id), member.Owned);
-            Assert.Equal(Find(record => record.Target == id && record.KeepsFailing), member.Failing);
-            Assert.Equal(Find(record => record.Target == id && !record.KeepsFailing), member.Share.Select(place => place.Number).Order());
-            Assert.Subset(Find(record => record.Target == id && record.Failure is not null).ToHashSet(), member.FailedHere.ToHashSet());
-            Assert.Equal(member.Load, table.Processes[member.Holder].Load);
-            Assert.Equal(member.CanOwn, group.Receivers.Contains(new(member.Standing, member.Load, id)));
-            Assert.True(member.CanOwn || member.Load == 0);
-            Assert.True(member.Probe is not { } probe || group.Records[probe].Target == id);
+            Assert.Equal(Find(record => record.Fallback == id), member.Guests);
+            Assert.Equal(Find(record => record.Home == id), member.Share.Select(place => place.Number).Order());
+            Assert.Equal(member.Share.Count, table.Processes[member.Holder].Load);
+            Assert.Equal(member.CanOwn, group.Receivers.Contains(new(member.Standing, member.Share.Count, id)));
+            Assert.True(member.CanOwn || member.Share.Count + member.Guests.Count == 0);
         }
 
-        Assert.Equal(Find(record => record.Target is null), group.Free);
+        Assert.Equal(Find(record => record.Home is null), group.Free);
+        Assert.Equal(Find(record => record.NextReview is not null), group.Reviews.Select(review => review.Number).Order());
+        Assert.Equal(records.Sum(one => one.Record.Deaths.Count), group.Deaths.Count);
         Assert.True(group.Free.IsEmpty || group.Receivers.IsEmpty);
-        Assert.Empty(Find(record => record.Owner != record.Target && record.Assignment?.Revocation is null));
+        Assert.Empty(Find(record => record.Owner != record.Target && record.Assignment?.Revocation is null && record.HeldUntil is null));
         Assert.Equal(group.Members.Values.Count(member => member.CanOwn), group.Receivers.Count);
         Assert.Equal(group.Members.Values.Sum(member => member.Share.Count), group.Donors.Sum(donor => donor.Count));
         Assert.Equal(group.Members.Values.Count(member => member.HasWork), group.Votes.Values.Sum(votes => votes.Working));
         Assert.Equal(group.Members.Values.Sum(member => member.Owned.Count), group.OwnedCount);
         Assert.Equal((group.Members.Count, group.Partitions), (table.MemberCount, table.PartitionCount));
+        var ownReview = group.Reviews.Select(one => one.Time).Append(group.Members.IsEmpty ? group.KeptUntil : TimeSpan.MaxValue).Min();
         Assert.Equal(
-            group.Members.IsEmpty ? [group.KeptUntil] : group.Members.Values.Select(member => member.NextReview).Order(),
-            table.Reviews.Select(review => review.Time).Concat(group.Members.Values.Select(one => one.NextReview).Where(IsNever)));
+            group.Members.Values.Select(member => member.NextReview).Append(ownReview).Where(time => time != TimeSpan.MaxValue).Order(),
+            table.Reviews.Select(review => review.Time));
 
         IEnumerable<int> Find(Func<PartitionRecord, bool> holds) => records.Where(one => holds(one.Record)).Select(one => one.Number);
-
-        static bool IsNever(TimeSpan time) => time == TimeSpan.MaxValue;
     }
 
     private WorkerResult Apply(WorkerCommand command)

@@ -17,7 +17,7 @@ public interface ISingletonService
     /// </param>
     /// <returns>
     /// If it completes, the service runs again only at its next owner. If it fails, it starts again after 1 to 10 s, and from its third
-    /// failure in a row in another process, if there is one where it does not fail. The host continues.
+    /// failure in a row in the next process. The host continues.
     /// </returns>
     /// <remarks>Inject <see cref="WorkContext"/>, and report progress after each round. That ends a streak of failures.</remarks>
     Task ExecuteAsync(long fencingToken, CancellationToken cancellationToken);

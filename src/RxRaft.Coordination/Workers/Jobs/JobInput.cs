@@ -22,6 +22,9 @@ internal abstract record JobInput
     /// <summary>The owner has released the job, has a new lease, or has let its lease expire. Only the last may be a death.</summary>
     public sealed record OwnerLost(bool HasDied) : JobInput;
 
+    /// <summary>A process whose lease has expired reports again.</summary>
+    public sealed record Returned(Guid Holder) : JobInput;
+
     public sealed record Requested(JobAction Action, string Author) : JobInput;
 
     public sealed record Restored(bool IsClone) : JobInput;

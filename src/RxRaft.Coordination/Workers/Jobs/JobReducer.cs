@@ -29,6 +29,7 @@ internal static class JobReducer
                 : current,
             JobInput.Ended ended => current.End(ended),
             JobInput.OwnerLost(var hasDied) => current.LoseOwner(hasDied),
+            JobInput.Returned(var holder) => current with { Failures = current.Failures?.WithoutDeath(holder) },
             JobInput.Requested(var action, var author) => current.ApplyAction(action, author),
 
             // A clone that ran its jobs would send the real invoices again.
@@ -143,7 +144,7 @@ internal static class JobReducer
     private static JobState TakeBackDeath(this JobState job, OpenOccurrence run) => job with
     {
         Current = run with { Failures = run.Failures - 1, Error = run.Failures > 1 ? run.Error : null },
-        Failures = job.Failures is { Deaths: > 0 } failures ? failures.WithoutHold() with { Deaths = failures.Deaths - 1 } : null,
+        Failures = job.Failures?.WithoutDeath(run.Attempt!.Holder),
     };
 
     private static Next LoseOwner(this JobState job, bool hasDied)
@@ -158,9 +159,10 @@ internal static class JobReducer
     /// <remarks>An exception delays only its occurrence. Deaths delay the whole job: the next occurrence may be as deadly.</remarks>
     private static Next Fail(this JobState job, string error, bool hasDied)
     {
-        var (run, now, before) = (job.Current!, job.Clock, job.Failures ?? new(job.Clock, job.Clock, error, Exceptions: 0, Deaths: 0));
-        var (count, deaths) = (run.Failures + 1, hasDied ? CrashLoop.Count(before.Deaths, run.Attempt!.Duration) : 0);
-        var hold = CrashLoop.GetBackoff(deaths, run.Attempt!.Duration);
+        var (run, now, before) = (job.Current!, job.Clock, job.Failures ?? new(job.Clock, job.Clock, error, Exceptions: 0, Deaths: []));
+        var count = run.Failures + 1;
+        var deaths = hasDied ? CrashLoop.AddDeath(before.Deaths, run.Attempt!.Holder, run.Attempt.Duration) : [];
+        var hold = CrashLoop.GetBackoff(deaths.Count, run.Attempt!.Duration);
         var retryAt = hasDied ? default(DateTimeOffset?) : now + job.Definition.GetBackoff(count);
         var failures = before with
         {
@@ -183,7 +185,7 @@ internal static class JobReducer
 
     private static Next GiveUp(this JobState job, JobReason reason)
     {
-        var failures = job.Failures ?? new(job.Clock, job.Clock, "an interruption", Exceptions: 0, Deaths: 0);
+        var failures = job.Failures ?? new(job.Clock, job.Clock, "an interruption", Exceptions: 0, Deaths: []);
         return (job with { Failures = failures with { HasGivenUp = true } }).EndOccurrence(JobOutcome.GivenUp, reason);
     }
 

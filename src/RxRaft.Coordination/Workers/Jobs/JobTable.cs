@@ -80,6 +80,13 @@ internal static class JobTable
         if (table.HasRunningJob(group)) table.Step(group, new JobInput.OwnerLost(hasDied));
     }
 
+    /// <summary>Tells the job of a group, if it is one, that a process lives.</summary>
+    public static void TakeBackDeaths(WorkerEditor table, string group, Guid holder)
+    {
+        if (table.State.Jobs.GetValueOrDefault(group)?.Failures?.Deaths.Contains(holder) == true)
+            table.Step(group, new JobInput.Returned(holder));
+    }
+
     public static string DescribeMissing(string name) => $"There is no job '{ForeignNames.Clean(name)}': rxraft jobs lists them";
 
     private static Seq<JobEffect> Step(this WorkerEditor table, string group, JobInput input)

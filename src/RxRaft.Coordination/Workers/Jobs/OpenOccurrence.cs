@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+
 namespace RxRaft.Hosting;
 
 /// <summary>The occurrence at which a job is working, from its first attempt to its record.</summary>
@@ -62,8 +64,8 @@ internal enum AttemptPhase
 
 /// <summary>The failed attempts of a job since its latest completed one, over all occurrences.</summary>
 /// <param name="Exceptions">The number of those that have thrown, or have missed their progress timeout.</param>
-/// <param name="Deaths">The number of the latest ones in a row whose processes have died.</param>
-internal sealed record JobFailures(DateTimeOffset Since, DateTimeOffset Last, string Error, int Exceptions, int Deaths)
+/// <param name="Deaths">The processes of the latest ones, if these have died in a row.</param>
+internal sealed record JobFailures(DateTimeOffset Since, DateTimeOffset Last, string Error, int Exceptions, ImmutableList<Guid> Deaths)
 {
     /// <summary>Whether an occurrence has been given up for good, and not just left to the next one.</summary>
     public bool HasGivenUp { get; init; }
@@ -71,9 +73,12 @@ internal sealed record JobFailures(DateTimeOffset Since, DateTimeOffset Last, st
     /// <summary>Until then no attempt starts, of any occurrence.</summary>
     public DateTimeOffset HeldUntil { get; init; }
 
-    public bool NeedsAlarm() => HasGivenUp || Deaths >= CrashLoop.MinDeaths || FailureStreak.NeedsAlarm(Exceptions, Last - Since);
+    public bool NeedsAlarm() => HasGivenUp || Deaths.Count >= CrashLoop.MinDeaths || FailureStreak.NeedsAlarm(Exceptions, Last - Since);
 
     public JobFailures WithoutHold() => this with { HeldUntil = default };
+
+    /// <summary>Takes back the death of a process that has reported again.</summary>
+    public JobFailures WithoutDeath(Guid holder) => Deaths.Contains(holder) ? WithoutHold() with { Deaths = Deaths.Remove(holder) } : this;
 }
 
 /// <summary>All occurrences of a job up to a time, inclusive, are to be skipped.</summary>

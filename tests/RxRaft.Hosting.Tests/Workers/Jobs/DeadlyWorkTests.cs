@@ -82,6 +82,39 @@ public sealed class DeadlyWorkTests
         }
     }
 
+    [Fact]
+    public void Members_that_were_dead_before_they_got_the_work_do_not_count()
+    {
+        using var fleet = new WorkerFleet(nodes: 1);
+        var workers = "abcdefgh".Select(name => fleet.Add($"{name}", partitions: 64)).ToList();
+        foreach (var worker in workers[1..])
+        {
+            fleet.Kill(worker);
+            fleet.Advance(0.5);
+        }
+
+        fleet.Advance(11);
+
+        Assert.Equal("a64", fleet.Shares);
+    }
+
+    [Fact]
+    public void Owners_that_die_at_the_first_step_of_the_work_count()
+    {
+        using var fleet = new WorkerFleet(nodes: 1);
+        var workers = "abcd".ToDictionary(name => $"{name}", name => fleet.Add($"{name}", partitions: 1));
+        for (var death = 0; death < 3; death++)
+        {
+            fleet.Cluster.RunUntil(_ => fleet.Running.Count == 1, TimeSpan.FromSeconds(12));
+            fleet.Kill(workers[fleet.Running.Single().Worker]);
+        }
+
+        fleet.Advance(19);
+        Assert.Empty(fleet.Running);
+        fleet.Advance(2);
+        Assert.Single(fleet.Running);
+    }
+
     private SimulatedCluster Start(string kind) => new SimulatedCluster(
         SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithServices((node, services) =>
         {

@@ -13,12 +13,12 @@ namespace RxRaft.Benchmarks;
 internal static class GrowthBenchmark
 {
     private const string Plain = "plain query", Keyed = "with keys", Etcd = "etcd";
-    private const string Observers = "observers", Views = "views", Failover = "failover", Limits = "limits";
+    private const string Observers = "observers", Views = "views", Failover = "failover", Limits = "limits", Failing = "failing";
     private const int WarmUpChanges = 200, MeasuredChanges = 500;
 
     private static readonly string[] Systems = [Keyed, Plain, Etcd];
     private static readonly int[] Sizes = [100, 2_000, 10_000, 100_000];
-    private static readonly string[] Sections = [Observers, Views, Failover, .. CoordinationCosts.Names, Limits];
+    private static readonly string[] Sections = [Observers, Views, Failover, .. CoordinationCosts.Names, Limits, Failing];
 
     private static readonly Cli.Option<int?> RepsOption = CreateNumber<int>("--reps", "Runs of each system at each size (3).");
     private static readonly Cli.Option<string> PlotOption = CreateText("--plot", "The SVG file to write (growth.svg).");
@@ -53,6 +53,7 @@ internal static class GrowthBenchmark
 
         if (chosen.Intersect(CoordinationCosts.Names).Any()) Console.WriteLine($"\n{await CoordinationCosts.MeasureAsync(chosen, reps)}");
         if (chosen.Contains(Limits)) Console.WriteLine($"\n{await CoordinationLimits.RunAsync()}");
+        if (chosen.Contains(Failing)) Console.WriteLine($"\n{await FailingDeployment.RunAsync()}");
     }
 
     private static async Task ReportCostsAsync(ObservedBank bank, int reps, string plot)

@@ -17,7 +17,7 @@ internal sealed class HandoverCheck(Shop shop, Indexers indexers)
 
     public string Problem { get; private set; } = "";
 
-    /// <remarks>A member at which work has failed may stay in its quarantine until it is needed.</remarks>
+    /// <remarks>Partitions whose work has failed may be away from their homes, although the shares are equal.</remarks>
     private bool IsSettled => indexers.IsBalanced && indexers.AreListsCurrent && !shop.Store.WasEverFaulty;
 
     public bool Check()

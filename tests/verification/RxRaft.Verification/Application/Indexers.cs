@@ -14,7 +14,8 @@ internal sealed class Indexers
 {
     private const string Group = "indexers";
 
-    private static readonly TimeSpan Cooldown = TimeSpan.FromMinutes(1);
+    /// <summary>For how long a partition may stay away from its home.</summary>
+    private static readonly TimeSpan LongestStay = TimeSpan.FromMinutes(15);
 
     private readonly Shop shop;
     private readonly string[] firstPartitions, nextPartitions;
@@ -54,7 +55,7 @@ internal sealed class Indexers
 
     private IEnumerable<string> Late => Unserved.Where(partition => !shop.Swarm.MayWaitAfterDeaths($"group:{Group}", partition));
 
-    private IEnumerable<string> Neglected => Late.Where(Store.CanBeServed);
+    private IEnumerable<string> Neglected => Late.Where(partition => Store.CanBeServed(partition) && !HasCrashLoop());
 
     private IEnumerable<Work> Overdue => Store.Overdue.Where(work => members.Contains(work.Job));
 
@@ -75,7 +76,9 @@ internal sealed class Indexers
             .Eventually($"{kind} serve all partitions", () => !Neglected.Any(), Shop.RecoveryLimit,
                 () => $"Not {string.Join(", ", Neglected)}")
             .Eventually("members have equal shares", () => HasFaults() || Unserved.Any() || IsBalanced,
-                Shop.RecoveryLimit + Cooldown + Store.ProgressDelay)
+                Shop.RecoveryLimit + LongestStay + Store.ProgressDelay)
+            .Eventually("healthy work has equal shares", () => HasFaults() || Store.WasEverFaulty || Unserved.Any() || IsBalanced,
+                Shop.RecoveryLimit)
             .HoldsOrIsReported($"{kind} that do not run are reported", () => Unserved.All(Store.HangsUnnoticed) || !members.Any(), Group)
             .Eventually("PartitionsUnserved ends with its cause", () => !HasNeedlessAlarm(), Shop.RecoveryLimit + Store.ProgressDelay);
         shop.ExpectSteady("partitions stay served", () => !Neglected.Any(), forSeconds: 8, withinSeconds: 120);
@@ -89,6 +92,9 @@ internal sealed class Indexers
     private string[] ChoosePartitions() => [.. Enumerable.Range(0, 1 + shop.Random.NextInt(9)).Select(number => $"partition {number}")];
 
     private string[] GetPartitions(SwarmProcess process) => process.HasNextRelease ? nextPartitions : firstPartitions;
+
+    /// <summary>Such a member gets a share at each start, which waits until its lease expires.</summary>
+    private bool HasCrashLoop() => shop.FindRecent(TimeSpan.Zero).Any(one => one.Fault == Faults.CrashLoop && shop.HasWork(one.Process));
 
     private bool HasHealthyMember() => members.Any(job => job.Process.IsHealthy);
 

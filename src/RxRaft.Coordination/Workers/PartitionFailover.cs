@@ -1,0 +1,173 @@
+using System.Linq;
+
+namespace RxRaft.Hosting;
+
+/// <summary>Decides where a partition goes when its work fails, when it returns home, and how long it waits after deaths.</summary>
+/// <remarks>All that these rules remember belongs to one partition. A failure counts against no member, and moves nothing else.</remarks>
+internal static class PartitionFailover
+{
+    private static readonly TimeSpan FirstStay = TimeSpan.FromMinutes(1), LongestStay = TimeSpan.FromMinutes(15);
+
+    /// <summary>Records what the owner of a partition says about its work.</summary>
+    public static void Record(this GroupEditor group, PartitionReport report)
+    {
+        var (number, record) = (report.Number, group.State.Records[report.Number]);
+        if (report.IsReleased && record.Assignment!.Revocation is not null)
+        {
+            group.EndOwnership(number, hasDied: false);
+            return;
+        }
+
+        group.State = group.State with { Stuck = report.IsStuck ? group.State.Stuck.Add(number) : group.State.Stuck.Remove(number) };
+        if (record.Assignment!.IsOffer) group.SetAssignment(number, record.Owner!.Value, record.Assignment with { IsOffer = false });
+        else if (report.HasProgress) group.RecordProgress(number, record);
+        else if (report.Error is not "" && report.Failures != record.Failure?.Count) group.RecordFailure(report);
+    }
+
+    /// <summary>Counts a health check that takes work from its owner as a failure. So endless moves raise the alarm.</summary>
+    public static void RecordFailedCheck(this GroupEditor group, int number, string check)
+    {
+        var count = (group.State.Records[number].Failure?.Count ?? 0) + 1;
+        group.SetFailure(number, count, $"the health check '{check}'", backoff: TimeSpan.Zero);
+    }
+
+    /// <summary>Gives a partition to the next member, if there is another one.</summary>
+    public static void PassOn(this GroupEditor group, int number)
+    {
+        if (group.State.GetRecord(number) is not { IsAtTarget: true } record) return;
+
+        var next = FindNextFallback(group.State, number, record);
+        if (next == record.Fallback) return;
+
+        group.Move(number, record with { Fallback = next, LeavesAt = null, HasOneTry = true }, Revocation.Failure);
+    }
+
+    public static void ReturnHome(this GroupEditor group, int number, Revocation reason)
+    {
+        var record = group.State.Records[number];
+        var returns = reason == Revocation.Return ? record.Returns + 1 : record.Returns;
+        group.Move(number, record with { Fallback = null, LeavesAt = null, Returns = returns, HasOneTry = group.ReturnsWork }, reason);
+    }
+
+    /// <summary>Gives a partition a new home, and forgets its tries at the old one. Work that runs elsewhere continues there.</summary>
+    /// <param name="home">Null for none.</param>
+    public static void SetHome(this GroupEditor group, int number, Guid? home, long order, Revocation reason)
+    {
+        var record = group.State.GetRecord(number);
+        var fallback = record.Fallback == home ? null : record.Fallback;
+        var leavesAt = fallback is not null && record.LeavesAt is { } due ? Durations.Min(due, group.Now + FirstStay) : default(TimeSpan?);
+        group.Move(number, record with { Home = home, Order = order, Fallback = fallback, LeavesAt = leavesAt, Returns = 0 }, reason);
+    }
+
+    /// <summary>Ends the waits that are over, and passes on the partitions whose owner cannot start them because a run is stuck.</summary>
+    public static void ReviewPartitions(this GroupEditor group)
+    {
+        foreach (var (_, number) in group.State.Reviews.TakeWhile(review => review.Time <= group.Now))
+        {
+            if (group.State.Records[number].HeldUntil <= group.Now) group.EndHold(number);
+            if (group.State.Records[number].LeavesAt <= group.Now) group.EndStay(number);
+        }
+
+        foreach (var number in group.State.Stuck.Where(number => group.State.Records[number].IsAtTarget))
+        {
+            // The wait is the backoff of work that is stuck at every member.
+            var (record, due) = (group.State.Records[number], group.Now + Supervisor.StuckAfter);
+            if (record.Fallback is null) group.PassOn(number);
+            else group.SetRecord(number, record with { LeavesAt = Durations.Min(record.LeavesAt ?? due, due) });
+        }
+    }
+
+    /// <summary>Releases a partition, and counts the deaths of its owners. Work that kills them may well report progress first.</summary>
+    /// <remarks>A job counts for itself, because it knows whether it was running.</remarks>
+    public static void EndOwnership(this GroupEditor group, int number, bool hasDied)
+    {
+        JobTable.LoseOwner(group.Table, group.Name, hasDied);
+        var record = group.State.Records[number];
+        var runTime = group.Now - record.RunsFrom;
+        if (!record.Assignment!.IsOffer && runTime >= TimeSpan.Zero && !group.IsJob)
+        {
+            var deaths = hasDied ? CrashLoop.AddDeath(record.Deaths, group.State.Members[record.Owner!.Value].Holder, runTime) : [];
+            var backoff = CrashLoop.GetBackoff(deaths.Count, runTime);
+            group.SetRecord(number, record with { Deaths = deaths, HeldUntil = backoff > TimeSpan.Zero ? group.Now + backoff : null });
+        }
+
+        group.Release(number);
+    }
+
+    /// <summary>Takes back the deaths of a process that reports again. It was only cut off or paused.</summary>
+    public static void TakeBackDeaths(this GroupEditor group, Guid holder)
+    {
+        JobTable.TakeBackDeaths(group.Table, group.Name, holder);
+        var deaths = group.State.Deaths;
+        for (var index = ~deaths.IndexOf(new(holder, Number: -1)); index < deaths.Count && deaths[index].Holder == holder; index++)
+        {
+            var number = deaths[index].Number;
+            var record = group.State.Records[number];
+            group.SetRecord(number, record with { Deaths = record.Deaths.Remove(holder) });
+            group.EndHold(number);
+        }
+    }
+
+    private static void EndHold(this GroupEditor group, int number) =>
+        group.Move(number, group.State.Records[number] with { HeldUntil = null }, Revocation.Balance);
+
+    private static void EndStay(this GroupEditor group, int number)
+    {
+        var record = group.State.Records[number];
+        group.SetRecord(number, record with { LeavesAt = null });
+        if (record.IsAtTarget && group.State.Stuck.Contains(number)) group.PassOn(number);
+        else if (group.ReturnsWork) group.ReturnHome(number, Revocation.Return);
+    }
+
+    private static void RecordProgress(this GroupEditor group, int number, PartitionRecord record)
+    {
+        if (!record.IsAtTarget) return;     // the report has crossed a move, and says nothing about the next owner
+
+        var stay = Durations.Min(FirstStay * (1 << Math.Min(record.Returns, 10)), LongestStay);
+        group.SetRecord(number, record with
+        {
+            Failure = null,
+            HasOneTry = false,
+            Returns = record.Fallback is null ? 0 : record.Returns,
+            LeavesAt = record.Fallback is not null && group.ReturnsWork ? record.LeavesAt ?? group.Now + stay : null,
+        });
+        if (record.Assignment!.History is not null) group.UpdateAssignment(number, assignment => assignment with { History = null });
+    }
+
+    private static void RecordFailure(this GroupEditor group, PartitionReport report)
+    {
+        group.SetFailure(report.Number, report.Failures, ForeignNames.Clean(report.Error), FailureStreak.GetBackoff(report.Failures));
+        if (group.State.Records[report.Number] is { KeepsFailing: true } or { HasOneTry: true }) group.PassOn(report.Number);
+    }
+
+    private static void SetFailure(this GroupEditor group, int number, int count, string error, TimeSpan backoff)
+    {
+        // A lower count shows progress between two reports.
+        var record = group.State.Records[number];
+        var earlier = record.Failure?.Count < count ? record.Failure : null;
+        var (since, date) = (earlier?.Since ?? group.Now, earlier?.SinceDate ?? group.Table.Context.WallClock);
+        group.SetRecord(number, record with { Failure = new(count, since, date, Last: group.Now, RetryAt: group.Now + backoff, error) });
+    }
+
+    /// <summary>Goes once through all members besides the home. The partitions of one home begin at different members.</summary>
+    /// <returns>Null when it is the turn of the home again.</returns>
+    private static Guid? FindNextFallback(GroupState group, int number, PartitionRecord record)
+    {
+        var home = IndexOf(record.Home!.Value);
+        var readyCount = ~group.Receivers.IndexOf(new(MemberStanding.Draining, Count: -1, Guid.Empty));
+        var otherCount = home < readyCount ? readyCount - 1 : readyCount;
+        if (otherCount == 0) return null;
+
+        // Positions among the others, which leave the home out.
+        var first = (home + group.Members[record.Home.Value].Share.IndexOf(new(record.Order, number))) % otherCount;
+        if (record.Fallback is not { } fallback) return GetOther(first);
+
+        var index = IndexOf(fallback);
+        var next = (index < home ? index + 1 : index) % otherCount;
+        return next == first ? null : GetOther(next);
+
+        int IndexOf(Guid id) => group.Receivers.IndexOf(new(group.Members[id].Standing, group.Members[id].Share.Count, id));
+
+        Guid GetOther(int position) => group.Receivers[position < home ? position : position + 1].Id;
+    }
+}
