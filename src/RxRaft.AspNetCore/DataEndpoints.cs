@@ -85,8 +85,8 @@ internal sealed class DataEndpoints(RaftOperations operations, RaftSettings? set
 
     private async Task<IResult> ApplyAsync(SettingsCommand command, CancellationToken aborted)
     {
-        await operations.ChangeSettingsAsync(settings, command, aborted).ConfigureAwait(false);
-        return await new RaftEndpoints(operations).GetStatus(aborted).ConfigureAwait(false);
+        var revision = await operations.ChangeSettingsAsync(settings, command, aborted).ConfigureAwait(false);
+        return Results.Json(new ChangeSettingsResponse(revision), EndpointJson.Default.ChangeSettingsResponse);
     }
 
     /// <summary>Waits for the caller after each block, so that a large state needs no second copy in memory.</summary>

@@ -17,6 +17,7 @@ namespace RxRaft.AspNetCore;
 [JsonSerializable(typeof(AddMemberRequest))]
 [JsonSerializable(typeof(TransferLeadershipRequest))]
 [JsonSerializable(typeof(ChangeSettingsRequest))]
+[JsonSerializable(typeof(ChangeSettingsResponse))]
 [JsonSerializable(typeof(RevokeRequest))]
 [JsonSerializable(typeof(ProblemDetails))]
 [JsonSerializable(typeof(IEnumerable<IEnumerable<double?>>))]

@@ -282,10 +282,12 @@ public static class RaftEndpointRouteBuilderExtensions
         restricted.MapGet("settings", data.GetSettings).WithName("GetRaftSettings")
             .WithSummary("Reads all settings.").Produces<Dictionary<string, string>>().ProducesProblem(409);
         restricted.MapPatch("settings", data.ChangeSettings).Accepts<ChangeSettingsRequest>("application/json", "*/*")
-            .Describe("ChangeRaftSettings", "Changes several settings together, if the conditions hold.", 400, 409, 504);
+            .Describe("ChangeRaftSettings", "Changes several settings together, if the conditions hold.", 400, 409, 504)
+            .Produces<ChangeSettingsResponse>();
         restricted.MapGet("settings/history", data.GetSettingsHistory).WithName("GetRaftSettingsHistory")
             .WithSummary("Reads the latest changes of the settings, newest first.").Produces<SettingsHistoryEntry[]>().ProducesProblem(409);
         restricted.MapPut("settings/undo/{revision}", data.UndoSettings)
-            .Describe("UndoRaftSettings", "Gives the keys of one change their earlier values again.", 400, 409, 504);
+            .Describe("UndoRaftSettings", "Gives the keys of one change their earlier values again.", 400, 409, 504)
+            .Produces<ChangeSettingsResponse>();
     }
 }

@@ -26,6 +26,10 @@ internal sealed record ChangeSettingsRequest(
     public override string ToString() => string.Join(", ", [.. (Set ?? []).Keys, .. Replace ?? []]);
 }
 
+/// <summary>The answer to a change of the settings, or to an undo.</summary>
+/// <param name="Revision">Its number in the history; 0 if no value has changed.</param>
+internal sealed record ChangeSettingsResponse(long Revision);
+
 /// <summary>The body of <c>PUT /raft/revocation</c>.</summary>
 /// <param name="Part">Such as <c>locks</c> or <c>workers</c>.</param>
 /// <param name="Lease">Its id, as the tables of the part show it.</param>

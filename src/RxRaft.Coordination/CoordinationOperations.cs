@@ -41,15 +41,18 @@ public static class CoordinationOperations
     }
 
     /// <param name="settings">Null if the node has none.</param>
-    internal static async Task ChangeSettingsAsync(
+    /// <returns>The revision that the command has created; 0 if no value has changed.</returns>
+    internal static async Task<long> ChangeSettingsAsync(
         this RaftOperations operations, RaftSettings? settings, SettingsCommand command, CancellationToken cancellationToken)
     {
         if (settings is null) throw CreateMissingSettings(operations);
 
         var change = operations.ChangeAsync(token => settings.CheckAndProposeAsync(command, token), "Read the settings", cancellationToken);
-        var (outcome, reason) = await change.ConfigureAwait(false);
+        var (outcome, reason, revision) = await change.ConfigureAwait(false);
         if (outcome == SettingsOutcome.Invalid) throw new RaftRequestException(RejectionCause.InvalidValue, reason);
         if (outcome == SettingsOutcome.ConditionFailed) throw new RaftRequestException(RejectionCause.ConditionFailed, reason);
+
+        return revision;
     }
 
     private static RaftRequestException CreateMissingSettings(RaftOperations operations) =>

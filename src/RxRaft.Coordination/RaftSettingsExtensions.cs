@@ -24,11 +24,12 @@ public static class RaftSettingsExtensions
     /// <remarks>
     /// A change that the options of a node reject is refused. A running process whose options reject a change keeps its values, and reports
     /// that; its check <c>raft-settings</c>, with the tag <c>ready</c>, is then degraded, as it is during an outage. A starting process
-    /// skips only such changes, and fails at any other invalid value. Listeners run outside the node, one change at a time. With
+    /// takes the current values, or fails if its options reject them. Listeners run outside the node, one change at a time. With
     /// <c>RaftSettings:Ignore=true</c> in its local configuration, a process takes no settings from the cluster.
     /// <para>
     /// It replaces the default <see cref="IOptionsFactory{TOptions}"/>, so that options see whole changes, and the default
-    /// <see cref="IOptionsMonitor{TOptions}"/>, so that a reload of the settings never makes options throw.
+    /// <see cref="IOptionsMonitor{TOptions}"/>, so that a reload of the settings never makes options throw. It also replaces the default
+    /// <see cref="IOptions{TOptions}"/>, so that it keeps no value that was only tried.
     /// </para>
     /// </remarks>
     public static TBuilder AddSettings<TBuilder>(
@@ -45,10 +46,9 @@ public static class RaftSettingsExtensions
 
         services.AddSingleton(_ => new SettingsProvider(sections ?? []));
         services.AddOptions().AddTransient(typeof(OptionsCreator<>));
-        ReplaceDefault(services, typeof(OptionsFactory<>), ServiceDescriptor.Transient(
-            typeof(IOptionsFactory<>), typeof(SettingsOptionsFactory<>)));
-        ReplaceDefault(services, typeof(OptionsMonitor<>), ServiceDescriptor.Singleton(
-            typeof(IOptionsMonitor<>), typeof(SettingsOptionsMonitor<>)));
+        ReplaceDefault(services, ServiceDescriptor.Transient(typeof(IOptionsFactory<>), typeof(SettingsOptionsFactory<>)));
+        ReplaceDefault(services, ServiceDescriptor.Singleton(typeof(IOptionsMonitor<>), typeof(SettingsOptionsMonitor<>)));
+        ReplaceDefault(services, ServiceDescriptor.Singleton(typeof(IOptions<>), typeof(SettingsOptions<>)));
         services.AddSingleton(provider => new SettingsValidator(provider, services, provider.GetRequiredService<SettingsProvider>()));
         services.AddSingleton(provider => new SettingsCalls(GetClient(provider), GetValidator(provider), CreateLogger(provider)));
         services.AddSingleton(provider =>
@@ -62,10 +62,10 @@ public static class RaftSettingsExtensions
     }
 
     /// <summary>Leaves an implementation that the application has chosen.</summary>
-    private static void ReplaceDefault(IServiceCollection services, Type usual, ServiceDescriptor replacement)
+    private static void ReplaceDefault(IServiceCollection services, ServiceDescriptor replacement)
     {
         var inForce = services.Last(service => service.ServiceType == replacement.ServiceType && !service.IsKeyedService);
-        if (inForce.ImplementationType == usual) services[services.IndexOf(inForce)] = replacement;
+        if (inForce.ImplementationType?.Assembly == typeof(IOptions<>).Assembly) services[services.IndexOf(inForce)] = replacement;
     }
 
     private static SettingsCalls GetCalls(IServiceProvider services) => services.GetRequiredService<SettingsCalls>();

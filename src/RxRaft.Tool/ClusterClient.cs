@@ -26,6 +26,10 @@ internal sealed class ClusterClient(HttpClient http, Uri[] urls, TimeSpan maxWai
     public Task<ClusterStatus> ChangeAsync(HttpMethod method, string path, object? body, CancellationToken cancellationToken) =>
         SendToAnyAsync(method, path, body, ReadStatusAsync, cancellationToken);
 
+    /// <summary>Requests a change that has an answer of its own.</summary>
+    public Task<T> ChangeAsync<T>(HttpMethod method, string path, object? body, CancellationToken cancellationToken) =>
+        SendToAnyAsync(method, path, body, ReadJsonAsync<T>, cancellationToken);
+
     public Task<T> ReadAsync<T>(string path, CancellationToken cancellationToken) =>
         SendToAnyAsync(HttpMethod.Get, path, body: null, ReadJsonAsync<T>, cancellationToken);
 

@@ -44,6 +44,11 @@ public sealed class PartExamples
         await settings.ChangeAsync(new SettingsChange().SetList("Limits:Partners", "acme", "initech").By("ada"));
         // end
 
+        // example
+        var rejection = await settings.ChangeAndWaitAsync(new SettingsChange().Set("Limits:MaxItems", "30"));
+        if (rejection.Case is SettingsRejection { IsCausedByChange: true } caused) await settings.UndoAsync(caused.Revision);
+        // end
+
         Assert.True(isApplied);
         Assert.Equal("initech", (await settings.ReadAsync())["Limits:Partners:1"]);
         Assert.Equal(500, (await changed.Task.WaitAsync(TimeSpan.FromMinutes(1))).MaxPrice);

@@ -90,19 +90,29 @@ public sealed class AccessTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Operator_learns_of_a_change_that_a_client_rejects_which_may_only_read()
+    public async Task Change_is_undone_if_a_client_rejects_it_which_may_only_read()
     {
         await StartNodeAsync(WithReader);
         await StartClientAsync("guest", raft => raft.AddSettings().Services.AddOptions<Counts>().BindConfiguration("Client"));
+        (await RunAsAsync("ada", "settings", "set", "Client:Count=1")).Succeeds();
 
-        (await RunAsAsync("ada", "settings", "set", "Client:Count=many", "--no-wait")).Succeeds();
-        using var timeout = new CancellationTokenSource(Replicas.MaxWait);
-        while (!(await RunAsAsync("ada", "parts")).Output.Contains("rejected changes", StringComparison.Ordinal))
-            timeout.Token.ThrowIfCancellationRequested();
+        (await RunAsAsync("ada", "settings", "set", "Client:Count=many", "Colour=green"))
+            .Fails(ExitCode.Refused, "'Client:Count' is invalid for Counts at guest (");
 
-        (await RunAsAsync("ada", "settings", "set", "Client:Count=many"))
-            .Fails(ExitCode.Degraded, "'Client:Count' is invalid for Counts at guest (");
-        (await RunAsAsync("ada", "settings", "undo")).Succeeds("Undid revision 1");
+        Assert.Equal(["Client:Count=1"], (await RunAsAsync("ada", "settings", "get")).Lines);
+    }
+
+    [Fact]
+    public async Task Forced_change_stays_and_its_rejection_undoes_no_later_change()
+    {
+        await StartNodeAsync(WithReader);
+        await StartClientAsync("guest", raft => raft.AddSettings().Services.AddOptions<Counts>().BindConfiguration("Client"));
+        (await RunAsAsync("ada", "settings", "set", "Client:Count=many", "--force")).Succeeds();
+
+        (await RunAsAsync("ada", "settings", "set", "Colour=green")).Fails(ExitCode.Degraded, "'Client:Count' is invalid");
+        (await RunAsAsync("ada", "settings", "undo", "1")).Succeeds("Undid revision 1");
+
+        Assert.Equal(["Colour=green"], (await RunAsAsync("ada", "settings", "get")).Lines);
     }
 
     [Theory]
@@ -150,7 +160,7 @@ public sealed class AccessTests : IAsyncLifetime
         var settings = (await StartClientAsync("shop", raft => raft.AddSettings())).GetRequiredService<RaftSettings>();
 
         await settings.ChangeAsync(new SettingsChange().Set("Mail:Host", "private-1").By("ada"));
-        (await RunAsAsync("ada", "settings", "set", "Mail:Port=private-2", "--no-wait")).Succeeds();
+        (await RunAsAsync("ada", "settings", "set", "Mail:Port=private-2", "--force")).Succeeds();
         (await RunAsAsync("ada", "jobs", "pause", "none")).Fails(ExitCode.Refused, "There is no job 'none'");
 
         await WaitForLogAsync("shop (ada) has changed these settings, in revision 1: Mail:Host");

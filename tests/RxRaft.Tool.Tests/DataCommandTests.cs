@@ -192,7 +192,7 @@ public sealed class DataCommandTests(DataCommandTests.Service service) : IClassF
         return builder;
     }
 
-    private Task<ToolRun> Set(params string[] args) => Run(["settings", "set", "--no-wait", .. args]);
+    private Task<ToolRun> Set(params string[] args) => Run(["settings", "set", "--force", .. args]);
 
     private Task<ToolRun> Run(params string[] args) => ToolRun.Run([.. args, "--url", service.Url, "--token-file", service.TokenFile]);
 

@@ -15,6 +15,9 @@ public sealed class RaftSettings
     /// <summary>After so many races, a change is applied anyway. If it does not fit the others, the processes reject it.</summary>
     private const int MaxChecks = 5;
 
+    /// <summary>Enough for a connected process to get a change, try it, and report.</summary>
+    private static readonly TimeSpan ReportTime = TimeSpan.FromSeconds(2);
+
     private readonly IRaftClient<SettingsState, SettingsCommand, SettingsResult> client;
     private readonly SettingsCalls calls;
     private readonly RaftProcess process;
@@ -45,25 +48,62 @@ public sealed class RaftSettings
     /// The change has timed out, or was rejected. If one of its conditions does not hold, the cause is
     /// <see cref="RejectionCause.ConditionFailed"/>.
     /// </exception>
-    public async Task ChangeAsync(SettingsChange change, CancellationToken cancellationToken = default)
+    public async Task ChangeAsync(SettingsChange change, CancellationToken cancellationToken = default) =>
+        await ApplyOrThrowAsync(ToCommand(change), cancellationToken).ConfigureAwait(false);
+
+    /// <summary>Applies a change as <see cref="ChangeAsync"/> does, and then waits 2 s for running processes that reject it.</summary>
+    /// <returns>One rejection, if possible one that this change has caused. None if no process has reported one in time.</returns>
+    /// <inheritdoc cref="ChangeAsync" path="/exception"/>
+    /// <remarks>
+    /// A rejected change stays stored, and fails the start of each process with those options: correct it, or call <see cref="UndoAsync"/>.
+    /// The change also stays if the wait is cancelled, or if the reports cannot be read.
+    /// </remarks>
+    public async Task<Option<SettingsRejection>> ChangeAndWaitAsync(SettingsChange change, CancellationToken cancellationToken = default)
     {
-        var (outcome, reason) = await ApplyAsync(change, cancellationToken).ConfigureAwait(false);
-        if (outcome != SettingsOutcome.Applied) throw new RaftRequestException(RejectionCause.ConditionFailed, reason);
+        var revision = await ApplyOrThrowAsync(ToCommand(change), cancellationToken).ConfigureAwait(false);
+        if (revision == 0) return default;
+
+        await Task.Delay(ReportTime, process.Time, cancellationToken).ConfigureAwait(false);
+        var state = await client.ReadStateAsync(cancellationToken).ConfigureAwait(false);
+        if (state.History.Find(one => one.Number == revision)?.Rejection is not { } report) return default;
+
+        return new SettingsRejection(revision, report);
     }
+
+    /// <summary>Gives the keys of one change the values that they had before it. That is a new change.</summary>
+    /// <param name="revision">From a <see cref="SettingsRejection"/>, or from <c>rxraft settings history</c>.</param>
+    /// <param name="cancellationToken">Ends the wait. The undo may still be applied.</param>
+    /// <exception cref="ArgumentException">The options of this process or of a node reject those values. Nothing has changed.</exception>
+    /// <exception cref="RaftRequestException">
+    /// The undo has timed out, or was rejected. If one of the keys has got another value since, or the history lacks the revision, the
+    /// cause is <see cref="RejectionCause.ConditionFailed"/>.
+    /// </exception>
+    public Task UndoAsync(long revision, CancellationToken cancellationToken = default) =>
+        ApplyOrThrowAsync(new SettingsCommand.Undo(revision, process.Name), cancellationToken);
 
     /// <summary>Applies a change as <see cref="ChangeAsync"/> does, but does not throw for a condition that does not hold.</summary>
     /// <returns>False if one of its conditions does not hold. Then nothing has changed.</returns>
     /// <exception cref="ArgumentException">A key or a value is invalid. Nothing has changed.</exception>
     /// <exception cref="RaftRequestException">The change has timed out, or was rejected for another reason.</exception>
     public async Task<bool> TryChangeAsync(SettingsChange change, CancellationToken cancellationToken = default) =>
-        (await ApplyAsync(change, cancellationToken).ConfigureAwait(false)).Outcome == SettingsOutcome.Applied;
+        (await ApplyAsync(ToCommand(change), cancellationToken).ConfigureAwait(false)).Outcome == SettingsOutcome.Applied;
 
-    private async Task<SettingsResult> ApplyAsync(SettingsChange change, CancellationToken cancellationToken)
+    private SettingsCommand.Change ToCommand(SettingsChange change)
     {
         ArgumentNullException.ThrowIfNull(change);
-        var command = change.Command.Author is "" ? change.Command with { Author = process.Name } : change.Command;
+        return change.Command.Author is "" ? change.Command with { Author = process.Name } : change.Command;
+    }
+
+    private async Task<long> ApplyOrThrowAsync(SettingsCommand command, CancellationToken cancellationToken)
+    {
+        var (outcome, reason, revision) = await ApplyAsync(command, cancellationToken).ConfigureAwait(false);
+        return outcome == SettingsOutcome.Applied ? revision : throw new RaftRequestException(RejectionCause.ConditionFailed, reason);
+    }
+
+    private async Task<SettingsResult> ApplyAsync(SettingsCommand command, CancellationToken cancellationToken)
+    {
         var result = await CheckAndProposeAsync(command, cancellationToken).ConfigureAwait(false);
-        return result is (SettingsOutcome.Invalid, var reason) ? throw new ArgumentException(reason) : result;
+        return result.Outcome == SettingsOutcome.Invalid ? throw new ArgumentException(result.Reason) : result;
     }
 
     /// <remarks>Two changes may each be valid alone, and invalid together. So the one that comes second is tried again.</remarks>

@@ -11,11 +11,11 @@ namespace RxRaft.Hosting;
 internal sealed class SettingsCalls(
     IRaftClient<SettingsState, SettingsCommand, SettingsResult> client, SettingsValidator validator, ILogger logger)
 {
-    /// <summary>Enough for the revisions of the whole history, and three names.</summary>
+    /// <summary>Enough for three names, even if JSON escapes every character.</summary>
     private const int MaxReportBytes = 8 << 10;
 
     /// <summary>A client that may only read must not fill the log with copies of a report that is not applied yet.</summary>
-    private readonly ConcurrentDictionary<(ClientAccess Caller, Type Kind), bool> forwarding = [];
+    private readonly ConcurrentDictionary<(long Revision, bool IsCausedByChange), bool> forwarding = [];
 
     private static ISerializer<SettingsCommand> Serializer => SettingsStateMachine.Instance.CommandSerializer;
 
@@ -31,18 +31,18 @@ internal sealed class SettingsCalls(
         return Encoding.UTF8.GetString((await remote.CallAsync(command, cancellationToken).ConfigureAwait(false)).Span);
     }
 
-    /// <summary>Sends a report, or withdraws one. It may be lost.</summary>
+    /// <summary>Sends a report. It may be lost.</summary>
     /// <remarks>A remote client leaves the command to a node, so that it needs no permission to change the settings.</remarks>
-    public void Report(SettingsCommand report) => _ = TryReportAsync(report);
+    public void Report(SettingsCommand.Reject report) => _ = TryReportAsync(report);
 
     /// <inheritdoc cref="PartCall{TState}"/>
     public Either<RequestOutcome.Rejected, byte[]> Answer(SettingsState state, ReadOnlyMemory<byte> request, ClientAccess caller)
     {
         var command = SettingsPart.Sign(Serializer.Deserialize(request), caller);
-        if (command is SettingsCommand.Reject or SettingsCommand.Withdraw)
+        if (command is SettingsCommand.Reject reject)
         {
             var hasEffect = !ReferenceEquals(SettingsStateMachine.Instance.Apply(state, command, context: default).State, state);
-            if (hasEffect && request.Length <= MaxReportBytes) _ = ForwardAsync(command, caller);
+            if (hasEffect && request.Length <= MaxReportBytes) _ = ForwardAsync(reject);
             return System.Array.Empty<byte>();
         }
 
@@ -58,12 +58,13 @@ internal sealed class SettingsCalls(
     private static string Describe(InvalidOptions invalid, string reason) =>
         $"'{invalid.Key}' would be invalid for {invalid.Options}, so nothing was changed: {reason}";
 
-    private async Task ForwardAsync(SettingsCommand report, ClientAccess caller)
+    private async Task ForwardAsync(SettingsCommand.Reject reject)
     {
-        if (!forwarding.TryAdd((caller, report.GetType()), true)) return;
+        var kind = (reject.Revision, reject.Report.IsCausedByChange);
+        if (!forwarding.TryAdd(kind, true)) return;
 
-        await TryReportAsync(report).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        forwarding.TryRemove((caller, report.GetType()), out _);
+        await TryReportAsync(reject).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        forwarding.TryRemove(kind, out _);
     }
 
     private async Task TryReportAsync(SettingsCommand report)
@@ -75,7 +76,7 @@ internal sealed class SettingsCalls(
         }
         catch (Exception failure) when (PartClient.IsTemporary(failure) || failure is ObjectDisposedException)
         {
-            // A process repeats its report for as long as it rejects the change.
+            // The writer no longer waits. The health check of the process still shows the rejection.
         }
     }
 }

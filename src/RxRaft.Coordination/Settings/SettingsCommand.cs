@@ -7,8 +7,7 @@ namespace RxRaft.Hosting;
 internal sealed record Setting(string Key, string? Value);
 
 /// <summary>A command of the <see cref="SettingsStateMachine"/>.</summary>
-[JsonDerivedType(typeof(Change), "change"), JsonDerivedType(typeof(Undo), "undo")]
-[JsonDerivedType(typeof(Reject), "reject"), JsonDerivedType(typeof(Withdraw), "withdraw")]
+[JsonDerivedType(typeof(Change), "change"), JsonDerivedType(typeof(Undo), "undo"), JsonDerivedType(typeof(Reject), "reject")]
 internal abstract record SettingsCommand
 {
     private SettingsCommand() { }
@@ -23,15 +22,13 @@ internal abstract record SettingsCommand
     /// <summary>Gives the keys of an earlier change the values that they had before it.</summary>
     public sealed record Undo(long Revision, string Author) : SettingsCommand;
 
-    /// <summary>Records that a running process does not use some changes.</summary>
-    public sealed record Reject(ImmutableList<long> Revisions, SettingsRejection Report) : SettingsCommand;
-
-    /// <summary>Records that the process uses them after all.</summary>
-    public sealed record Withdraw(ImmutableList<long> Revisions, string Process) : SettingsCommand;
+    /// <summary>Tells the writer of a change that a running process has not taken it.</summary>
+    public sealed record Reject(long Revision, RejectionReport Report) : SettingsCommand;
 }
 
 internal enum SettingsOutcome { Applied, ConditionFailed, Invalid, Outdated }
 
 /// <summary>The result of a <see cref="SettingsCommand"/>.</summary>
 /// <param name="Reason">Why it was not applied, in English. It quotes no value, because values may be secret.</param>
-internal sealed record SettingsResult(SettingsOutcome Outcome, string Reason = "");
+/// <param name="Revision">The one that it has created; 0 if no value has changed.</param>
+internal sealed record SettingsResult(SettingsOutcome Outcome, string Reason = "", long Revision = 0);

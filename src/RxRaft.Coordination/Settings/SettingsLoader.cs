@@ -9,7 +9,6 @@ using System.Threading.Tasks;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using SettingValues = System.Collections.Immutable.ImmutableSortedDictionary<string, string>;
 
 namespace RxRaft.Hosting;
 
@@ -19,6 +18,9 @@ internal sealed class SettingsLoader(
     SettingsCalls calls, RaftProcess process, ILogger logger)
     : IHostedLifecycleService, IHealthCheck, IDisposable
 {
+    /// <summary>Each costs two dry runs. After an outage, the writers of the older changes no longer wait.</summary>
+    private const int MaxReportedChanges = 10;
+
     private static readonly TimeSpan WarningInterval = TimeSpan.FromSeconds(10);
 
     /// <summary>Below the second for which Kubernetes waits for a probe by default.</summary>
@@ -27,7 +29,7 @@ internal sealed class SettingsLoader(
     /// <summary>A node that is in reach answers a stale read at once.</summary>
     private static readonly TimeSpan StaleReadTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>A setup may fail only for a moment. And a starting process must leave the running ones time to report a change.</summary>
+    /// <summary>A setup may fail only for a moment.</summary>
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(5);
 
     private readonly Lock gate = new();
@@ -42,15 +44,18 @@ internal sealed class SettingsLoader(
     private bool hasBegun;
 
     /// <summary>Null until the first settings are published.</summary>
-    private volatile AcceptedSettings? accepted;
+    private volatile SettingsState? accepted;
+
+    /// <summary>Why this process does not take the latest settings; null if it has them.</summary>
+    private volatile InvalidOptions? rejection;
 
     /// <summary>The options for which a start would fail now.</summary>
     private volatile IReadOnlyList<InvalidOptions> brokenOptions = [];
 
-    private SettingsState latest = SettingsState.Empty;
+    /// <summary>Null until the current settings have arrived.</summary>
+    private SettingsState? latest;
 
-    /// <summary>Whether a current state was published. Only then is this a running process, which can report a change.</summary>
-    private bool isFollowing;
+    private InvalidOperationException? startFailure;
 
     /// <summary>After this time the host starts without the current settings. Null to wait for them.</summary>
     public TimeSpan? StartTimeout { get; init; }
@@ -89,16 +94,15 @@ internal sealed class SettingsLoader(
     {
         if (IsSwitchedOff)
             return HealthCheckResult.Degraded($"The settings of the cluster are ignored: remove {SettingsKeys.IgnoreSwitch}");
-        if (accepted is null && brokenOptions is [var invalid, ..])
-            return HealthCheckResult.Degraded($"The settings are not loaded: '{invalid.Key}' is invalid for {invalid.Options}");
+        if (rejection is { } invalid)
+            return HealthCheckResult.Degraded($"This process takes no changes of the settings, and a restart would fail: '{invalid.Key}' "
+                + $"is invalid for {invalid.Options}. Correct it with rxraft settings set or undo");
         if (accepted is null)
             return new(hasStoppedWaiting ? HealthStatus.Degraded : context.Registration.FailureStatus,
                 $"The settings are not loaded yet: {obstacle}");
 
         var problem = await FindLagAsync(cancellationToken).ConfigureAwait(false);
         var loaded = TextFormat.Invariant($"The settings are those of revision {accepted.Revision}");
-        if (accepted.Rejected is [{ Problem: { } rejected }, ..])
-            return HealthCheckResult.Degraded($"{loaded}, without the change of '{rejected.Key}': it is invalid for {rejected.Options}");
         if (brokenOptions is [var broken, ..])
             return HealthCheckResult.Degraded($"{loaded}, but {broken.Options} cannot be created from the current ones: see the log");
         return problem is null
@@ -148,7 +152,13 @@ internal sealed class SettingsLoader(
             logger.SettingsNotAwaited("only its local configuration", obstacle);
         }
 
-        hasStoppedWaiting = true;
+        lock (gate)
+        {
+            if (startFailure is not null) throw startFailure;
+
+            hasStoppedWaiting = true;
+        }
+
         await Task.Yield();     // the start must not continue on a thread of the node or of its timers
     }
 
@@ -156,11 +166,16 @@ internal sealed class SettingsLoader(
     {
         lock (gate)
         {
-            // A restore can repeat a revision with other values.
-            var isKnown = isFollowing && latest.Revision == state.Revision
-                && SettingsState.FindChangedKeys(latest.Values, state.Values) is [];
+            var previous = latest;
             latest = state;
-            if (!isKnown) Load(isRetry: false);
+
+            // A restore can repeat a revision with other values.
+            if (previous?.Revision == state.Revision && SettingsState.FindChangedKeys(previous.Values, state.Values) is []) return;
+
+            var seenRevision = (previous ?? state).Revision;
+            LogChanges(state, after: seenRevision);
+            Load(state);
+            if (rejection is { } invalid) Report(state, after: seenRevision, invalid);
         }
     }
 
@@ -168,85 +183,30 @@ internal sealed class SettingsLoader(
     {
         lock (gate)
         {
-            if (accepted is not null) return;
-
             // The result of a query has lost the comparer.
-            var stale = state with { Values = state.Values.WithComparers(SettingsKeys.Comparer) };
-            if (PublishFirstOrFindProblem(stale) is { } invalid) throw CreateStartFailure(invalid);
+            if (latest is null) Load(state with { Values = state.Values.WithComparers(SettingsKeys.Comparer) });
+            if (startFailure is not null) throw startFailure;
         }
     }
 
-    /// <remarks>The first current state counts as a start also after the timeout. The process has not seen the changes before it.</remarks>
-    private void Load(bool isRetry)
+    /// <summary>Takes all values of a state, or none.</summary>
+    private void Load(SettingsState state)
     {
-        if (isFollowing)
-        {
-            Follow();
-            return;
-        }
+        if (startFailure is not null) return;
 
-        var invalid = PublishFirstOrFindProblem(latest);
-        isFollowing = invalid is null;
-        if (invalid is null)
-        {
-            retry.Disposable = accepted!.Rejected.IsEmpty ? null : ScheduleRetry();
-        }
-        else if (hasStoppedWaiting)
-        {
-            SetBrokenOptions([invalid]);
-            retry.Disposable = ScheduleRetry();
-        }
-        else if (isRetry)
-        {
-            loadedRevision.OnError(CreateStartFailure(invalid));
-        }
-        else
-        {
-            retry.Disposable ??= ScheduleRetry();
-        }
-    }
-
-    /// <returns>Null if the settings are published; otherwise options that reject a change for an unreported cause.</returns>
-    private InvalidOptions? PublishFirstOrFindProblem(SettingsState state)
-    {
         // The first dry run creates the services that the setups need. These may read the configuration, and keep what they find.
-        var start = AcceptedSettings.SkipRejected(state, validator.HasOptions);
-        if (!hasStoppedWaiting) provider.Preview(start.Values);
-        if (!start.Rejected.IsEmpty) validator.BindAll(start.Values);
+        // So a start cannot go on with other values.
+        var isStarting = accepted is null && !hasStoppedWaiting;
+        if (isStarting) provider.Preview(state.Values);
 
-        var (next, dryRun) = Advance(start, state);
-        var invalid = next.FindUnreported(state) ?? validator.FindInvalid(SettingsState.Empty.Values, dryRun).FirstOrDefault();
-        if (invalid is null) Publish(next, dryRun, broken: []);
-        else provider.Preview(null);
-        return invalid;
-    }
+        var dryRun = validator.BindAll(state.Values);
+        var invalid = validator.FindInvalid((accepted ?? SettingsState.Empty).Values, dryRun).FirstOrDefault();
+        if (invalid is null) Publish(state, dryRun);
+        else if (isStarting) FailStart(invalid);
+        else Reject(invalid);
 
-    private void Follow()
-    {
-        var before = accepted!;
-        LogChanges(latest, after: before.Revision);
-        var (next, dryRun) = Advance(before, latest);
-        Publish(next, dryRun, [.. validator.FindInvalid(SettingsState.Empty.Values, dryRun)]);
-        Report(before, next);
-        retry.Disposable = next.Rejected.IsEmpty && brokenOptions is [] ? null : ScheduleRetry();
-    }
-
-    /// <returns>Also the dry run of the values that are accepted.</returns>
-    private (AcceptedSettings Next, DryRun DryRun) Advance(AcceptedSettings before, SettingsState state)
-    {
-        DryRun? lastValid = null;
-        var next = before.Advance(state, FindProblem);
-        return (next, lastValid ?? validator.BindAll(next.Values));
-
-        InvalidOptions? FindProblem(SettingValues from, SettingValues to)
-        {
-            if (SettingsState.FindChangedKeys(provider.SelectOwnSections(from), provider.SelectOwnSections(to)) is []) return null;
-
-            var dryRun = validator.BindAll(to);
-            var problem = validator.FindInvalid(from, dryRun).FirstOrDefault();
-            if (problem is null) lastValid = dryRun;
-            return problem;
-        }
+        var hasProblem = rejection is not null || brokenOptions is not [];
+        retry.Disposable = hasProblem ? ScheduleRetry() : null;
     }
 
     /// <remarks>Before they take effect, because a change can lower the log level. Without the values, which may be secret.</remarks>
@@ -259,10 +219,11 @@ internal sealed class SettingsLoader(
         }
     }
 
-    private void Publish(AcceptedSettings next, DryRun dryRun, IReadOnlyList<InvalidOptions> broken)
+    private void Publish(SettingsState state, DryRun dryRun)
     {
-        foreach (var one in FindNew(GetProblems(accepted), GetProblems(next))) logger.SettingsRejected(one.Failure, one.Key, one.Options);
-        SetBrokenOptions(broken);
+        var broken = validator.FindInvalid(SettingsState.Empty.Values, dryRun).ToList();
+        foreach (var one in FindNew(brokenOptions, broken)) logger.SettingsBecameInvalid(one.Failure, one.Key, one.Options);
+        brokenOptions = broken;
         try
         {
             provider.Publish(dryRun);
@@ -272,32 +233,33 @@ internal sealed class SettingsLoader(
             logger.SettingsListenerFailed(failure.Flatten());
         }
 
-        accepted = next;
-        loadedRevision.OnNext(next.Revision);
-
-        static IEnumerable<InvalidOptions> GetProblems(AcceptedSettings? settings) =>
-            settings?.Rejected.Select(group => group.Problem!) ?? [];
+        accepted = state;
+        rejection = null;
+        loadedRevision.OnNext(state.Revision);
     }
 
-    private void SetBrokenOptions(IReadOnlyList<InvalidOptions> broken)
+    private void FailStart(InvalidOptions invalid)
     {
-        foreach (var one in FindNew(brokenOptions, broken)) logger.SettingsBecameInvalid(one.Failure, one.Key, one.Options);
-        brokenOptions = broken;
+        startFailure = CreateStartFailure(invalid);
+        loadedRevision.OnError(startFailure);
     }
 
-    private void Report(AcceptedSettings before, AcceptedSettings next)
+    private void Reject(InvalidOptions invalid)
     {
-        foreach (var group in next.Rejected)
+        var isLogged = rejection?.Options == invalid.Options && rejection.Key == invalid.Key;
+        if (!isLogged) logger.SettingsRejected(invalid.Failure, invalid.Key, invalid.Options);
+        rejection = invalid;
+    }
+
+    /// <remarks>Several changes can arrive together. Each is tried alone, so that no writer is blamed for the mistake of another.</remarks>
+    private void Report(SettingsState state, long after, InvalidOptions invalid)
+    {
+        foreach (var step in state.WalkBack().TakeWhile(step => step.Change.Number > after).Take(MaxReportedChanges))
         {
-            var problem = group.Problem!;
-            var report = new SettingsRejection(process.Name, ForeignNames.Clean(problem.Options), problem.Key, problem.Cause);
-            var changes = latest.History.Where(change => group.Revisions.Contains(change.Number));
-            if (changes.Any(change => SettingsStateMachine.TakesReport(change, report)))
-                calls.Report(new SettingsCommand.Reject(group.Revisions, report));
+            var caused = validator.FindProblem(step.Before, step.After);
+            var (options, key, _) = caused ?? invalid;
+            calls.Report(new(step.Change.Number, new(process.Name, ForeignNames.Clean(options), key, caused is not null)));
         }
-
-        var taken = before.RejectedRevisions.Except(next.RejectedRevisions);
-        if (taken.ToList() is [_, ..] revisions) calls.Report(new SettingsCommand.Withdraw([.. revisions], process.Name));
     }
 
     private ITimer ScheduleRetry() => process.Time.CreateTimer(_ => Retry(), state: null, RetryInterval, Timeout.InfiniteTimeSpan);
@@ -306,7 +268,7 @@ internal sealed class SettingsLoader(
     {
         try
         {
-            lock (gate) Load(isRetry: true);
+            lock (gate) Load(latest ?? accepted!);
         }
         catch (ObjectDisposedException)
         {

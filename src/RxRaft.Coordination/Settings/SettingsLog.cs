@@ -8,7 +8,7 @@ internal static partial class SettingsLog
     [LoggerMessage(80, LogLevel.Warning, "The host does not start before it has the settings of the cluster: {Obstacle}")]
     public static partial void SettingsAwaited(this ILogger logger, string obstacle);
 
-    [LoggerMessage(81, LogLevel.Error, "The setting '{Key}' is invalid for {Options}, so this process rejects its change: correct it")]
+    [LoggerMessage(81, LogLevel.Error, "The setting '{Key}' is invalid for {Options}, so this process takes no changes: correct it")]
     public static partial void SettingsRejected(this ILogger logger, Exception failure, string key, string options);
 
     [LoggerMessage(88, LogLevel.Error, "{Options} cannot be created from the current settings, so a start would fail: look at '{Key}'")]

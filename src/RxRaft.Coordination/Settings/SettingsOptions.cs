@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Collections.Generic;
 using System.Diagnostics.CodeAnalysis;
 using System.Linq;
+using System.Threading;
 using Microsoft.Extensions.Options;
 
 namespace RxRaft.Hosting;
@@ -24,6 +25,31 @@ internal sealed class SettingsOptionsFactory<[DynamicallyAccessedMembers(Dynamic
     {
         using var pin = settings.PinCurrentValues();
         return factory.Create(name);
+    }
+}
+
+/// <summary>The usual <see cref="IOptions{TOptions}"/>, except that it never keeps the values of a dry run.</summary>
+internal sealed class SettingsOptions<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor)] T>(
+    SettingsProvider settings, IOptionsFactory<T> factory, IEnumerable<IOptionsChangeTokenSource<T>> sources)
+    : IOptions<T> where T : class
+{
+    private readonly Lock gate = new();
+    private volatile T? kept;
+
+    public T Value => kept ?? Create();
+
+    private T Create()
+    {
+        if (!settings.IsInDryRun) return CreateOnce();
+        if (sources.Any()) return factory.Create(Options.DefaultName);
+
+        using var pin = SettingsProvider.Unpin();
+        return CreateOnce();
+    }
+
+    private T CreateOnce()
+    {
+        lock (gate) return kept ??= factory.Create(Options.DefaultName);
     }
 }
 

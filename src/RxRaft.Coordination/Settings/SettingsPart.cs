@@ -24,24 +24,19 @@ internal static class SettingsPart
     public static RaftPart<SettingsState, SettingsCommand, SettingsResult> Create(PartCall<SettingsState> answer) =>
         new(Name, SettingsStateMachine.Instance, Revision, State, Values)
         {
-            Describe = (state, _) => Describe(state),
+            Describe = (state, _) => [new("values", ["key", "value"], state.Values.Select(pair => new[] { pair.Key, pair.Value }))],
             Admit = (command, client) => Sign(command, client),
             Answer = answer,
         };
 
     /// <summary>Returns the history, newest first.</summary>
-    public static List<SettingsHistoryEntry> DescribeHistory(SettingsState state)
-    {
-        var rejected = state.FindRejectedRevisions();
-        return
-        [
-            .. from step in state.WalkBack()
-               let change = step.Change
-               let keys = change.Replaced.ConvertAll(old => new ChangedSetting(old.Key, old.Value, step.After.GetValueOrDefault(old.Key)))
-               select new SettingsHistoryEntry(
-                   change.Number, change.Date, change.Author, keys, rejected.Contains(change.Number) ? change.Rejections : []),
-        ];
-    }
+    public static List<SettingsHistoryEntry> DescribeHistory(SettingsState state) =>
+    [
+        .. from step in state.WalkBack()
+           let change = step.Change
+           let keys = change.Replaced.ConvertAll(old => new ChangedSetting(old.Key, old.Value, step.After.GetValueOrDefault(old.Key)))
+           select new SettingsHistoryEntry(change.Number, change.Date, change.Author, keys, change.Rejection),
+    ];
 
     /// <summary>Puts the name from a client's certificate before what the client says of itself.</summary>
     public static SettingsCommand Sign(SettingsCommand command, ClientAccess client)
@@ -50,22 +45,10 @@ internal static class SettingsPart
         {
             SettingsCommand.Change change => change with { Author = Prefix(change.Author) },
             SettingsCommand.Undo undo => undo with { Author = Prefix(undo.Author) },
-            SettingsCommand.Reject reject =>
-                reject with { Report = reject.Report with { Process = Prefix(reject.Report.Process), Client = client.Name } },
-            SettingsCommand.Withdraw withdraw => withdraw with { Process = Prefix(withdraw.Process) },
+            SettingsCommand.Reject reject => reject with { Report = reject.Report with { Process = Prefix(reject.Report.Process) } },
             _ => throw Unreachable.Case(command),
         };
 
         string Prefix(string claimed) => $"{client.Name} ({claimed})";
-    }
-
-    private static IEnumerable<PartTable> Describe(SettingsState state)
-    {
-        yield return new("values", ["key", "value"], state.Values.Select(pair => new[] { pair.Key, pair.Value }));
-        var rows = DescribeHistory(state)
-            .SelectMany(change => change.Rejections, (change, report) =>
-                new[] { TextFormat.Invariant($"{change.Revision}"), report.Key, report.Options, report.Process })
-            .ToList();
-        if (rows is not []) yield return new("rejected changes", ["revision", "key", "options", "process"], rows);
     }
 }

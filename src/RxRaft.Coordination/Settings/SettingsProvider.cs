@@ -30,6 +30,9 @@ internal sealed class SettingsProvider(string[] sections) : ConfigurationProvide
     /// </remarks>
     public bool BypassesCaches => pinned is { } pin && pin.Owner == this && (pin.ReadPaths is not null || reloading is not null);
 
+    /// <summary>Whether this thread sees values that are only tried, and may never be published.</summary>
+    public bool IsInDryRun => pinned is { ReadPaths: not null } pin && pin.Owner == this;
+
     /// <summary>Lets this thread see the published values again, for something that is kept.</summary>
     public static PinScope Unpin() => new(pin: null);
 
@@ -77,8 +80,8 @@ internal sealed class SettingsProvider(string[] sections) : ConfigurationProvide
     }
 
     /// <summary>Shows values to all readers, but tells no listener. Only while the host starts.</summary>
-    /// <param name="values">All settings of the cluster; null to show the published ones again.</param>
-    public void Preview(SettingValues? values) => current = new(values is null ? published : SelectOwnSections(values));
+    /// <param name="values">All settings of the cluster.</param>
+    public void Preview(SettingValues values) => current = new(SelectOwnSections(values));
 
     /// <summary>Returns what stands in for options whose setup fails during <see cref="Publish"/>; otherwise null.</summary>
     /// <param name="latest">Their instance so far. It is still right if the dry run has failed, because they read no changed key.</param>

@@ -15,13 +15,7 @@ internal sealed class SettingsStateMachine()
     /// <summary>Limits the time that one change takes in <c>Apply</c>, and in the binders of all processes.</summary>
     public const int MaxKeys = 4_096;
 
-    public const int MaxRevisions = 100, MaxRejectionsPerChange = 3;
-
-    /// <summary>A client that may only read can report and withdraw. This limits how much it can write to the log that way.</summary>
-    private const int MaxReportsPerChange = 30;
-
-    /// <summary>What one client name can take of the two limits above. The rest stays for the true reports of the others.</summary>
-    private const int MaxRejectionsPerClient = 2, MaxReportsPerClient = 20;
+    public const int MaxRevisions = 100;
 
     /// <summary>What the JSON of a key in the history needs beyond its text, in escaped characters.</summary>
     private const int OverheadPerKey = 5;
@@ -30,17 +24,6 @@ internal sealed class SettingsStateMachine()
 
     public override SettingsState InitialState => SettingsState.Empty;
 
-    /// <summary>Whether a report would be recorded for a change.</summary>
-    public static bool TakesReport(SettingsRevision change, SettingsRejection report)
-    {
-        if (change.Rejections.Exists(known => (known.Cause, known.Options) == (report.Cause, report.Options))) return false;
-        if (change.Rejections.Count >= MaxRejectionsPerChange || change.Reporters.Count >= MaxReportsPerChange) return false;
-
-        return report.Client is ""
-            || (change.Rejections.Count(known => known.Client == report.Client) < MaxRejectionsPerClient
-                && change.Reporters.Count(client => client == report.Client) < MaxReportsPerClient);
-    }
-
     public override (SettingsState State, SettingsResult Result) Apply(SettingsState state, SettingsCommand command, ApplyContext context)
     {
         return command switch
@@ -48,21 +31,14 @@ internal sealed class SettingsStateMachine()
             SettingsCommand.Change change => Change(state, change, context),
             SettingsCommand.Undo undo => Undo(state, undo, context),
             SettingsCommand.Reject reject => Reject(state, reject),
-            SettingsCommand.Withdraw withdraw => Withdraw(state, withdraw),
             _ => throw Unreachable.Case(command),
         };
     }
 
     /// <summary>Removes all settings from a clone, as one change that can be undone.</summary>
     /// <remarks>They would override the files of the clone, and could lead it to the databases of the original.</remarks>
-    public override SettingsState ApplyRestore(SettingsState state, bool isClone, ApplyContext context)
-    {
-        if (!isClone) return state;
-
-        // A starting process would skip a rejected removal, and so get a value of the original.
-        var unreported = state with { History = state.History.ConvertAll(change => change with { Rejections = [] }) };
-        return Commit(unreported, state.Values.Clear(), author: "restore as a clone", state.Revision, context).State;
-    }
+    public override SettingsState ApplyRestore(SettingsState state, bool isClone, ApplyContext context) =>
+        isClone ? Commit(state, state.Values.Clear(), author: "restore as a clone", state.Revision, context).State : state;
 
     private static (SettingsState, SettingsResult) Change(SettingsState state, SettingsCommand.Change change, ApplyContext context)
     {
@@ -136,44 +112,32 @@ internal sealed class SettingsStateMachine()
         if (state.History.Exists(other => other.Number > checkedRevision && sections.Overlaps(other.GetTopSections())))
             return (state, new(SettingsOutcome.Outdated));
 
-        var history = Shorten(state, room: MaxHistoryLength - Measure(change)).Add(change);
-        return (state with { Revision = change.Number, Values = values, History = history }, new(SettingsOutcome.Applied));
+        var history = Shorten(state.History, room: MaxHistoryLength - Measure(change)).Add(change);
+        return (new(change.Number, values) { History = history }, new(SettingsOutcome.Applied, Revision: change.Number));
     }
 
-    /// <summary>Forgets the oldest changes to make room for one. Rejected ones go last, because starting processes skip them.</summary>
-    private static ImmutableList<SettingsRevision> Shorten(SettingsState state, int room)
+    /// <summary>Forgets the oldest changes to make room for one.</summary>
+    private static ImmutableList<SettingsRevision> Shorten(ImmutableList<SettingsRevision> history, int room)
     {
-        var (history, rejected) = (state.History, state.FindRejectedRevisions());
-        while (history.Count >= MaxRevisions || (!history.IsEmpty && history.Sum(Measure) > room))
-            history = history.RemoveAt(Math.Max(0, history.FindIndex(change => !rejected.Contains(change.Number))));
+        while (history.Count >= MaxRevisions || (!history.IsEmpty && history.Sum(Measure) > room)) history = history.RemoveAt(0);
         return history;
     }
 
     private static int Measure(SettingsRevision change) =>
         change.Replaced.Sum(old => OverheadPerKey + old.Key.Length + (old.Value?.Length ?? 0));
 
+    /// <summary>Keeps the first report that blames a change, or else the first report.</summary>
+    /// <returns>The same state if the report is not kept.</returns>
     private static (SettingsState, SettingsResult) Reject(SettingsState state, SettingsCommand.Reject reject)
     {
-        var (process, options, key, cause, client) = reject.Report;
+        var (process, options, key, isCausedByChange) = reject.Report;
         if (SettingsKeys.FindProblem(new(key, Value: null)) is { } problem) return (state, new(SettingsOutcome.Invalid, problem));
 
-        var report = new SettingsRejection(
-            ForeignNames.Clean(process), ForeignNames.Clean(options), key, cause, ForeignNames.Clean(client));
-        return Update(state, reject.Revisions, change => TakesReport(change, report)
-            ? change with { Rejections = change.Rejections.Add(report), Reporters = change.Reporters.Add(report.Client) }
-            : change);
-    }
+        var change = state.History.Find(one => one.Number == reject.Revision);
+        var isNews = change?.Rejection is not { } known || (isCausedByChange && !known.IsCausedByChange);
+        if (change is null || !isNews) return (state, new(SettingsOutcome.Applied));
 
-    private static (SettingsState, SettingsResult) Withdraw(SettingsState state, SettingsCommand.Withdraw withdraw) =>
-        Update(state, withdraw.Revisions, change =>
-            change with { Rejections = change.Rejections.RemoveAll(report => report.Process == ForeignNames.Clean(withdraw.Process)) });
-
-    /// <returns>The same state if no change differs.</returns>
-    private static (SettingsState, SettingsResult) Update(
-        SettingsState state, ImmutableList<long> revisions, Func<SettingsRevision, SettingsRevision> update)
-    {
-        var wanted = revisions.ToHashSet();
-        var history = state.History.ConvertAll(change => wanted.Contains(change.Number) ? update(change) : change);
-        return (history.SequenceEqual(state.History) ? state : state with { History = history }, new(SettingsOutcome.Applied));
+        var report = new RejectionReport(ForeignNames.Clean(process), ForeignNames.Clean(options), key, isCausedByChange);
+        return (state with { History = state.History.Replace(change, change with { Rejection = report }) }, new(SettingsOutcome.Applied));
     }
 }

@@ -11,11 +11,7 @@ namespace RxRaft.Hosting;
 
 /// <summary>Options of this process that cannot be created from some settings.</summary>
 /// <param name="Key">The setting that is the most likely cause.</param>
-internal sealed record InvalidOptions(string Options, string Key, Exception Failure)
-{
-    /// <summary>A hash of the options and the failure, whose message may quote a secret. Equal in all processes of a release.</summary>
-    public ulong Cause => StableHash.Compute($"{Options} {Failure.GetType()} {Failure.Message}");
-}
+internal sealed record InvalidOptions(string Options, string Key, Exception Failure);
 
 /// <summary>One attempt to create options. It has either the instance or the failure.</summary>
 /// <param name="ReadPaths">The keys and sections that these options read.</param>
@@ -42,13 +38,14 @@ internal sealed class SettingsValidator(IServiceProvider services, IServiceColle
 
     private List<OptionsId> AllOptions => field ??= FindAllOptions();
 
-    public bool HasOptions(string name) => AllOptions.Exists(options => ForeignNames.Clean($"{options}") == name);
-
     /// <param name="values">All settings of the cluster.</param>
     public DryRun BindAll(SettingValues values)
     {
         var own = provider.SelectOwnSections(values);
-        return new(own, AllOptions.ConvertAll(options => Bind(options, own)));
+        return new(own, AllOptions.ConvertAll(BindWithRetry));
+
+        // One exception in a setup must neither fail a start nor undo a change.
+        Binding BindWithRetry(OptionsId options) => Bind(options, own) is { Failure: null } valid ? valid : Bind(options, own);
     }
 
     /// <summary>Returns the options that have failed in a dry run, and that read a key whose value differs from an earlier one.</summary>
@@ -60,23 +57,16 @@ internal sealed class SettingsValidator(IServiceProvider services, IServiceColle
     }
 
     /// <summary>Returns options that a command would make invalid; null if there are none.</summary>
-    public InvalidOptions? FindProblem(SettingsState state, SettingsCommand command)
+    public InvalidOptions? FindProblem(SettingsState state, SettingsCommand command) =>
+        FindProblem(state.Values, SettingsStateMachine.Instance.Apply(state, command, context: default).State.Values);
+
+    /// <summary>Returns options that a change makes invalid; null if there are none, or if they are invalid without it too.</summary>
+    public InvalidOptions? FindProblem(SettingValues before, SettingValues after)
     {
-        var after = SettingsStateMachine.Instance.Apply(state, command, context: default).State.Values;
-        var writes = SettingsState.FindChanges(state.Values, after);
-        if (writes is []) return null;
+        if (SettingsState.FindChangedKeys(before, after) is []) return null;
 
-        // First with values that are stored: the setup of options may fill a cache, such as that of IOptions<T>, and it must not keep
-        // values that are then refused.
-        var (stored, changed) = (BindAll(state.Values), BindAll(after));
-        if (!FindInvalid(state.Values, changed).Any()) return null;
-        if (FindWorse(stored, changed) is { } invalid) return invalid;
-
-        // These options reject an earlier change. That must not hide a second mistake.
-        var skipping = AcceptedSettings.SkipRejected(state, HasOptions).Values;
-        return FindWorse(BindAll(skipping), BindAll(SettingsState.Overwrite(skipping, writes)));
-
-        InvalidOptions? FindWorse(DryRun first, DryRun second) => second.Bindings
+        var (first, second) = (BindAll(before), BindAll(after));
+        return second.Bindings
             .Where((binding, index) => IsWorse(first.Bindings[index].Failure, binding.Failure))
             .Select(binding => FindInvalid(first.Values, second.Values, binding))
             .FirstOrDefault(found => found is not null);

@@ -43,8 +43,8 @@ internal static class SettingsCommands
         };
         var expected = new Option<string[]>("--if") { HelpName = "key=value", Description = "Only if the key has this value." };
         var missing = new Option<string[]>("--if-missing") { HelpName = "key", Description = "Only if the key does not exist." };
-        var noWait = CreateNoWait();
-        return new Command("set", "Change settings, all in one change.") { pairs, removed, replaced, expected, missing, noWait }
+        var force = CreateForce();
+        return new Command("set", "Change settings, all in one change.") { pairs, removed, replaced, expected, missing, force }
             .WithConnectionOptions().WithAction(async (input, output, cancellationToken) =>
             {
                 var writes = Parse(input.GetValue(pairs), input.GetValue(removed));
@@ -55,8 +55,8 @@ internal static class SettingsCommands
 
                 using var client = input.Connect();
                 var request = new { Set = writes, If = conditions, Replace = sections };
-                await client.ChangeAsync(HttpMethod.Patch, "settings", request, cancellationToken);
-                if (!input.GetValue(noWait)) await RequireAcceptedAsync(client, keys, cancellationToken);
+                var stored = await client.ChangeAsync<Stored>(HttpMethod.Patch, "settings", request, cancellationToken);
+                if (!input.GetValue(force)) await UndoIfRejectedAsync(client, stored.Revision, cancellationToken);
                 output.Print(new { Changed = keys }, $"Changed {string.Join(", ", keys)}.");
                 return ExitCode.Success;
             });
@@ -81,8 +81,8 @@ internal static class SettingsCommands
             Description = "From rxraft settings history. By default the latest change.",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var noWait = CreateNoWait();
-        return new Command("undo", "Give the keys of one change their earlier values. That is a new change.") { revision, noWait }
+        var force = CreateForce();
+        return new Command("undo", "Give the keys of one change their earlier values. That is a new change.") { revision, force }
             .WithConnectionOptions().WithAction(async (input, output, cancellationToken) =>
             {
                 using var client = input.Connect();
@@ -93,32 +93,58 @@ internal static class SettingsCommands
                 var undone = Array.Find(history, entry => entry.Revision == (wanted ?? entry.Revision))
                     ?? throw new ToolException(ExitCode.Refused, $"The history has no revision {wanted}: see rxraft settings history");
 
-                await client.ChangeAsync(HttpMethod.Put, $"settings/undo/{undone.Revision}", body: null, cancellationToken);
-                if (!input.GetValue(noWait))
-                    await RequireAcceptedAsync(client, [.. undone.Changes.Select(change => change.Key)], cancellationToken);
+                var stored = await UndoAsync(client, undone.Revision, cancellationToken);
+                if (!input.GetValue(force)) await UndoIfRejectedAsync(client, stored.Revision, cancellationToken);
                 var lines = undone.Changes.Select(change => $"  {change.Key}: {Show(change.After)} -> {Show(change.Before)}");
                 output.Print(undone, [$"Undid revision {undone.Revision} by {undone.Author}:", .. lines]);
                 return ExitCode.Success;
             });
     }
 
-    private static Option<bool> CreateNoWait() =>
-        new("--no-wait") { Description = "Do not wait 2 s for processes that reject the change." };
+    private static Option<bool> CreateForce() =>
+        new("--force") { Description = "Keep the change even if a running process rejects it, and do not wait 2 s for that." };
 
-    /// <param name="keys">Those of the change, or their sections.</param>
-    private static async Task RequireAcceptedAsync(ClusterClient client, string[] keys, CancellationToken cancellationToken)
+    private static Task<Stored> UndoAsync(ClusterClient client, long revision, CancellationToken cancellationToken) =>
+        client.ChangeAsync<Stored>(HttpMethod.Put, $"settings/undo/{revision}", body: null, cancellationToken);
+
+    /// <exception cref="ToolException">A process has not taken the change, or that is unknown.</exception>
+    private static async Task UndoIfRejectedAsync(ClusterClient client, long revision, CancellationToken cancellationToken)
+    {
+        if (revision == 0 || await WaitForRejectionAsync(client, revision, cancellationToken) is not { } rejection) return;
+
+        var problem = Output.ToOneLine($"'{rejection.Key}' is invalid for {rejection.Options} at {rejection.Process}, whose log says why");
+        if (!rejection.IsCausedByChange)
+            throw new ToolException(ExitCode.Degraded,
+                $"The change is stored, but a process cannot take it before another problem is corrected: {problem}");
+
+        try
+        {
+            await UndoAsync(client, revision, cancellationToken);
+        }
+        catch (ToolException failure)
+        {
+            throw new ToolException(failure.Code == ExitCode.Unknown ? ExitCode.Unknown : ExitCode.Degraded,
+                $"A process has rejected the stored revision {revision}: {problem}. The undo has failed: {failure.Message}");
+        }
+
+        throw new ToolException(ExitCode.Refused,
+            $"The change was undone, because a running process has rejected it: {problem}. Correct the value, or insist with --force");
+    }
+
+    private static async Task<Rejection?> WaitForRejectionAsync(ClusterClient client, long revision, CancellationToken cancellationToken)
     {
         await Task.Delay(ReportTime, TimeProvider.System, cancellationToken);
-        var history = await client.ReadAsync<Entry[]>("settings/history", cancellationToken);
-        var rejected = Array.Find(history, entry => entry.Rejections is not [] && entry.Changes.Any(IsChanged));
-        if (rejected is null) return;
-
-        var reports = rejected.Rejections.Select(report => $"'{report.Key}' is invalid for {report.Options} at {report.Process}");
-        throw new ToolException(ExitCode.Degraded, "The change is stored, but some processes reject it and keep their values: "
-            + $"{Output.ToOneLine(string.Join("; ", reports))}. The log of that process says why. "
-            + $"Correct the value, or run: rxraft settings undo {rejected.Revision}");
-
-        bool IsChanged(Change change) => keys.Any(key => IsInSection(change.Key, key));
+        try
+        {
+            var history = await client.ReadAsync<Entry[]>("settings/history", cancellationToken);
+            return Array.Find(history, entry => entry.Revision == revision)?.Rejection;
+        }
+        catch (ToolException failure)
+        {
+            // The exit code of the read would say that nothing was done.
+            throw new ToolException(ExitCode.Degraded,
+                $"The change is stored as revision {revision}, but it is unknown whether a process rejects it: {failure.Message}");
+        }
     }
 
     private static bool IsInSection(string key, string section) => $"{key}:".StartsWith($"{section}:", StringComparison.OrdinalIgnoreCase);
@@ -150,9 +176,11 @@ internal static class SettingsCommands
         }
     }
 
-    private sealed record Entry(long Revision, DateTimeOffset Date, string Author, Change[] Changes, Rejection[] Rejections);
+    private sealed record Entry(long Revision, DateTimeOffset Date, string Author, Change[] Changes, Rejection? Rejection);
 
-    private sealed record Rejection(string Process, string Options, string Key);
+    private sealed record Rejection(string Process, string Options, string Key, bool IsCausedByChange);
+
+    private sealed record Stored(long Revision);
 
     private sealed record Change(string Key, string? Before, string? After);
 }

@@ -121,6 +121,21 @@ public sealed class InvalidSettingTests : IDisposable
     }
 
     [Fact]
+    public void Refused_value_does_not_stay_in_options_that_its_dry_run_reads_first()
+    {
+        cluster = new(services =>
+        {
+            OrderLimits.Bind(services);
+            services.AddOptions<OrderLimits.Uplink>().BindConfiguration("Uplink")
+                .Validate<IOptions<OrderLimits>>((uplink, limits) => uplink.Port == 443 || uplink.Port > limits.Value.MaxItems);
+        });
+
+        Assert.Throws<ArgumentException>(() => Cluster.Change(new SettingsChange().Set(MaxItems, "7").Set("Uplink:Port", "1")));
+
+        Assert.Equal(5, Cluster.Nodes.Use(Cluster.Nodes.Leader, (IOptions<OrderLimits> first) => first.Value.MaxItems));
+    }
+
+    [Fact]
     public void Second_of_two_concurrent_changes_is_refused_if_they_do_not_fit_together()
     {
         cluster = new(services =>

@@ -20,7 +20,7 @@ public sealed class RejectedChangeTests : IDisposable
     public void Dispose() => cluster.Dispose();
 
     [Fact]
-    public void Running_process_keeps_its_value_and_takes_later_changes_only_of_other_sections()
+    public void Running_process_keeps_all_its_values_until_the_correction()
     {
         var web = AddClient("web");
         cluster.Set(MaxItems, "20");
@@ -30,26 +30,20 @@ public sealed class RejectedChangeTests : IDisposable
         cluster.Set("Colour", "green");
 
         Assert.Equal((20, 50, HealthStatus.Degraded), Read(web));
-        Assert.Equal("green", cluster.Nodes.Use(web, (IConfiguration all) => all["Colour"]));
+        Assert.Null(cluster.Nodes.Use(web, (IConfiguration all) => all["Colour"]));
+        cluster.Set(MaxItems, "1000");
+        Assert.Equal((1000, 99, HealthStatus.Healthy), Read(web));
     }
 
     [Fact]
-    public void Starting_process_skips_a_reported_change_also_after_many_others_and_a_snapshot()
+    public void Start_fails_also_at_a_value_that_a_running_process_has_reported()
     {
-        var web = AddClient("web");
+        AddClient("web");
         cluster.Set(MaxItems, "20");
         cluster.Set(MaxItems, Typo);
-        cluster.Set(MaxItems, "1.000");
-        cluster.Nodes.Cluster.Kill(web);
-        cluster.Set(MaxPrice, "99");
 
-        for (var price = 0; price <= 2 * SettingsStateMachine.MaxRevisions; price++)
-            cluster.Nodes.Call(
-                cluster.Nodes.Leader, (RaftSettings all) => all.TryChangeAsync(new SettingsChange().Set("Price", $"{price}")));
-        cluster.Nodes.TakeSnapshots();
-        cluster.Nodes.Deploy(services => services.AddRaft(_ => { }).AddSettings(), cluster.Nodes.Cluster.Nodes);
-
-        Assert.Equal((20, 50, HealthStatus.Degraded), Read(AddClient("late")));
+        Assert.Single(GetReports());
+        Assert.False(AddClient("late").IsRunning);
     }
 
     [Fact]
@@ -79,18 +73,22 @@ public sealed class RejectedChangeTests : IDisposable
     }
 
     [Fact]
-    public void Report_of_another_error_does_not_let_a_stricter_release_start()
+    public void Report_of_a_process_that_is_gone_gives_no_old_value_to_a_start()
     {
+        largestCount = 100;
         var old = AddClient("old");
-        setupFailures = int.MaxValue;
         cluster.Set(MaxItems, "500");
         cluster.Nodes.Cluster.Kill(old);
-        (setupFailures, largestCount) = (0, 100);
+        cluster.Set(MaxPrice, "99");
 
-        var web = AddClient("web");
-        cluster.Nodes.Advance(6);
+        var web = cluster.AddClient("web", (services, _) =>
+        {
+            OrderLimits.Bind(services.AddSingleton<Vault>());
+            services.AddOptions<OrderLimits.Uplink>().BindConfiguration("Uplink").Configure<Vault>((_, _) => { });
+        });
 
-        Assert.Equal((1, false), (GetReports().Length, web.IsRunning));
+        Assert.Single(GetReports());
+        Assert.Equal(99, cluster.Nodes.Use(web, (IOptions<OrderLimits> first) => first.Value.MaxPrice));
     }
 
     [Fact]
@@ -140,32 +138,66 @@ public sealed class RejectedChangeTests : IDisposable
     }
 
     [Fact]
-    public void Start_waits_a_moment_for_the_report_of_a_running_process()
+    public void One_exception_in_the_setup_fails_no_start()
     {
-        var old = AddClient("old");
-        cluster.Nodes.Cluster.Pause(old, TimeSpan.FromSeconds(3));
-        cluster.Set(MaxItems, Typo);
-        var web = AddClient("web");
-        Assert.False(cluster.HasStarted(web));
+        cluster.Set(MaxItems, "20");
+        setupFailures = 1;
 
-        cluster.Nodes.Advance(3);
+        var web = cluster.AddClient("web", (services, _) =>
+            services.AddOptions<OrderLimits>().BindConfiguration("Limits").PostConfigure(_ => { if (setupFailures > 0) FailOnce(); }));
 
-        Assert.Equal((5, 50, HealthStatus.Degraded), Read(web));
+        Assert.Equal((20, 50, HealthStatus.Healthy), Read(web));
     }
 
     [Fact]
-    public void Cluster_shows_who_rejects_which_key_until_it_is_corrected()
+    public void Writer_learns_of_a_rejection_and_can_undo_the_change()
     {
-        var web = AddClient("a");
-        AddClient("b");
+        var web = AddClient("web");
 
-        cluster.Change(new SettingsChange().Set(MaxItems, Typo).Set(MaxPrice, "99"));
+        var rejection = ChangeAndWait(new SettingsChange().Set(MaxItems, Typo).Set(MaxPrice, "99"))!;
+        cluster.Nodes.Cluster.Await(cluster.Nodes.Use(cluster.Nodes.Leader, (RaftSettings all) => all.UndoAsync(rejection.Revision)));
+        cluster.Nodes.Advance(1);
 
-        Assert.Equal((5, 50, HealthStatus.Degraded), Read(web));
-        Assert.Equal([(nameof(OrderLimits), MaxItems)], GetReports());
-        cluster.Set(MaxItems, "1000");
-        Assert.Equal((1000, 99, HealthStatus.Healthy), Read(web));
-        Assert.Empty(GetReports());
+        Assert.Equal((nameof(OrderLimits), MaxItems, true), (rejection.Options, rejection.Key, rejection.IsCausedByChange));
+        Assert.All([web, AddClient("late")], client => Assert.Equal((5, 50, HealthStatus.Healthy), Read(client)));
+    }
+
+    [Fact]
+    public void Writer_learns_nothing_from_a_process_that_is_gone()
+    {
+        var web = AddClient("web");
+        cluster.Set(MaxItems, Typo);
+        cluster.Nodes.Cluster.Kill(web);
+
+        Assert.Null(ChangeAndWait(new SettingsChange().Set(MaxItems, Typo)));
+        Assert.Null(ChangeAndWait(new SettingsChange().Set(MaxPrice, "99")));
+    }
+
+    [Fact]
+    public void Partial_repair_is_not_blamed()
+    {
+        AddClient("web");
+        cluster.Change(new SettingsChange().Set(MaxItems, Typo).Set(MaxPrice, Typo));
+
+        var rejection = ChangeAndWait(new SettingsChange().Set(MaxItems, "1000"))!;
+
+        Assert.Equal((MaxPrice, false), (rejection.Key, rejection.IsCausedByChange));
+    }
+
+    [Fact]
+    public void Of_changes_that_arrive_together_only_the_invalid_one_is_blamed()
+    {
+        var web = AddClient("web");
+        cluster.Nodes.Cluster.Isolate(web);
+        cluster.Nodes.Advance(20);
+        cluster.Set(MaxPrice, "98");
+        cluster.Set(MaxItems, Typo);
+        cluster.Set(MaxPrice, "99");
+
+        cluster.Nodes.Cluster.Reconnect(web);
+        cluster.Nodes.Advance(20);
+
+        Assert.Equal([false, true, false], GetReports().Select(report => report.IsCausedByChange));
     }
 
     [Theory]
@@ -187,20 +219,19 @@ public sealed class RejectedChangeTests : IDisposable
     }
 
     [Fact]
-    public void Change_during_an_outage_of_the_setup_arrives_after_it_and_is_no_longer_reported()
+    public void Change_during_an_outage_of_the_setup_arrives_after_it_and_is_not_blamed()
     {
         var web = AddClient("web");
         Read(web);
         setupFailures = int.MaxValue;
         cluster.Set(MaxItems, "20");
         Assert.Equal((5, 50, HealthStatus.Degraded), Read(web));
-        Assert.NotEmpty(GetReports());
+        Assert.False(Assert.Single(GetReports()).IsCausedByChange);
 
         setupFailures = 0;
         cluster.Nodes.Advance(6);
 
         Assert.Equal((20, 50, HealthStatus.Healthy), Read(web));
-        Assert.Empty(GetReports());
     }
 
     [Fact]
@@ -231,26 +262,6 @@ public sealed class RejectedChangeTests : IDisposable
         Assert.Equal(HealthStatus.Degraded, cluster.GetHealth(web).Status);
     }
 
-    [Theory]
-    [InlineData(false), InlineData(true)]
-    public void False_reports_of_one_client_name_leave_room_for_a_true_one(bool withdraws)
-    {
-        cluster.Set(MaxItems, Typo);
-        var state = cluster.State;
-        for (var cause = 0UL; cause < 100; cause++)
-        {
-            Apply("guest", new SettingsCommand.Reject([state.Revision], new("a", "Other", MaxItems, cause, Client: $"claimed {cause}")));
-            if (withdraws) Apply("guest", new SettingsCommand.Withdraw([state.Revision], "a"));
-        }
-
-        Apply("shop", new SettingsCommand.Reject([state.Revision], new("b", nameof(OrderLimits), MaxItems, Cause: 0)));
-
-        Assert.Contains(state.History[^1].Rejections, report => report is { Client: "shop", Options: nameof(OrderLimits) });
-
-        void Apply(string client, SettingsCommand command) => state = SettingsStateMachine.Instance
-            .Apply(state, SettingsPart.Sign(command, new(client, permissions: null, new(default), _ => { })), context: default).State;
-    }
-
     /// <summary>Its setup fails before it has read any key.</summary>
     private SimulatedClient AddClient(string name, TimeSpan? startTimeout = null) =>
         cluster.AddClient(name, startTimeout: startTimeout, register: (services, _) => services.AddOptions<OrderLimits>()
@@ -270,8 +281,10 @@ public sealed class RejectedChangeTests : IDisposable
         return (limits.MaxItems, limits.MaxPrice, cluster.GetHealth(client).Status);
     }
 
-    private (string Options, string Key)[] GetReports() =>
-        [.. SettingsPart.DescribeHistory(cluster.State).SelectMany(change => change.Rejections, (_, one) => (one.Options, one.Key))];
+    private SettingsRejection? ChangeAndWait(SettingsChange change) =>
+        cluster.Nodes.Call(cluster.Nodes.Leader, (RaftSettings all) => all.ChangeAndWaitAsync(change)).Case as SettingsRejection;
+
+    private RejectionReport[] GetReports() => [.. cluster.State.History.Select(change => change.Rejection).OfType<RejectionReport>()];
 
     private sealed class Vault(IOptions<OrderLimits> limits) : IAsyncDisposable
     {

@@ -58,16 +58,12 @@ public sealed class SettingsHistoryTests
     }
 
     [Fact]
-    public void History_forgets_the_oldest_changes_except_rejected_ones()
+    public void History_forgets_the_oldest_changes()
     {
-        Set("Limits:Max", "10");
-        Set("Limits:Max", "1,000");
-        Reject();
-
         for (var i = 0; i < 300; i++) Set("Busy", $"{i}");
 
         Assert.Equal(SettingsStateMachine.MaxRevisions, state.History.Count);
-        Assert.Equal([2, 204], state.History.Take(2).Select(change => change.Number));
+        Assert.Equal([201, 202], state.History.Take(2).Select(change => change.Number));
     }
 
     [Fact]
@@ -94,9 +90,8 @@ public sealed class SettingsHistoryTests
             Apply(new SettingsCommand.Change([], [new("K0", change % 2 == 0 ? "a" : "b")], Pad(change)));
         foreach (var letter in "äöü")
             for (var key = 1; key < 8; key++) Set($"K{key}", new(letter, 16_380));
-        for (var report = 0; report < 10; report++)
-            Apply(new SettingsCommand.Reject(
-                [.. state.History.Select(change => change.Number)], new(Pad(report), Pad(0), new('+', 256), Cause: (ulong)report)));
+        foreach (var change in state.History)
+            Apply(new SettingsCommand.Reject(change.Number, new(Pad(0), Pad(0), new('+', 256), IsCausedByChange: true)));
 
         var bytes = new ArrayBufferWriter<byte>();
         SettingsStateMachine.Instance.StateSerializer.Serialize(state, bytes);
@@ -105,31 +100,17 @@ public sealed class SettingsHistoryTests
         static string Pad(int number) => $"{number}".PadRight(1_000, 'ä');
     }
 
-    [Fact]
-    public void Rejection_that_a_correction_has_overtaken_does_not_count()
+    [Theory]
+    [InlineData(false, false, "first"), InlineData(false, true, "second")]
+    [InlineData(true, false, "first"), InlineData(true, true, "first")]
+    public void Change_keeps_the_first_report_that_blames_it_or_else_the_first(bool firstBlames, bool secondBlames, string kept)
     {
-        Set("Limits:Max", "many");
-        Set("Limits:Max", "1");
+        Set("Max", "1");
 
-        Reject(revision: 1);
+        Apply(new SettingsCommand.Reject(1, new("first", "Limits", "Max", firstBlames)));
+        Apply(new SettingsCommand.Reject(1, new("second", "Limits", "Max", secondBlames)));
 
-        Assert.Equal("1", AcceptedSettings.SkipRejected(state, hasOptions: _ => true).Values["Limits:Max"]);
-    }
-
-    [Fact]
-    public void Process_that_keeps_reporting_and_withdrawing_soon_changes_nothing()
-    {
-        Set("Limits:Max", "1");
-        for (var round = 0; round < 100; round++)
-        {
-            Reject();
-            Apply(new SettingsCommand.Withdraw([1], "web"));
-        }
-
-        var before = state;
-        Reject();
-
-        Assert.Same(before, state);
+        Assert.Equal(kept, state.History[0].Rejection!.Process);
     }
 
     [Fact]
@@ -144,22 +125,6 @@ public sealed class SettingsHistoryTests
         Undo(state.Revision);
         Assert.Equal("production", state.Values["database"]);
     }
-
-    [Fact]
-    public void Process_of_a_clone_does_not_skip_a_removal_that_the_original_has_rejected()
-    {
-        Set("Database", "production");
-        Apply(new SettingsChange().Remove("Database").Command);
-        Reject();
-
-        state = SettingsStateMachine.Instance.ApplyRestore(state, isClone: true, default);
-
-        Assert.Empty(AcceptedSettings.SkipRejected(state, hasOptions: _ => true).Values);
-    }
-
-    private void Reject(long? revision = null) =>
-        Apply(new SettingsCommand.Reject(
-            [revision ?? state.Revision], new("web", "Limits", state.History[^1].Replaced[0].Key, Cause: 0)));
 
     private void Set(string key, string value) => Apply(new SettingsChange().Set(key, value).Command);
 

@@ -79,7 +79,7 @@ public sealed class SettingsRuleTests
     }
 
     [Fact]
-    public void Only_the_default_factory_and_the_default_monitor_of_options_are_replaced()
+    public void Only_default_services_of_options_are_replaced()
     {
         var services = new ServiceCollection().AddOptions().AddTransient(typeof(IOptionsFactory<>), typeof(OwnFactory<>));
         var usual = services.BuildServiceProvider();
@@ -88,7 +88,7 @@ public sealed class SettingsRuleTests
 
         Type[] all = [typeof(IOptions<Pair>), typeof(IOptionsSnapshot<Pair>), typeof(IOptionsFactory<Pair>), typeof(IOptionsMonitor<Pair>)];
         var replaced = System.Array.FindAll(all, type => usual.GetService(type)!.GetType() != changed.GetService(type)!.GetType());
-        Assert.Equal([typeof(IOptionsMonitor<Pair>)], replaced);
+        Assert.Equal([typeof(IOptions<Pair>), typeof(IOptionsMonitor<Pair>)], replaced);
     }
 
     [Fact]

@@ -19,8 +19,13 @@ internal sealed class Prices(Shop shop)
 
     private readonly Acknowledgements changes = new(shop, "one compare-and-set wins");
     private readonly Dictionary<SwarmProcess, (long Price, int DataLossCount)> minimums = [];
-    private readonly Dictionary<string, string> wanted = new() { [SharedKey] = Valid, [ClientKey] = Valid };
-    private TimeSpan invalidAt;
+    private string sharedValue = Valid;
+
+    /// <summary>Whether the operator wants the typo that only clients reject, and whether the operator insists on it.</summary>
+    private bool wantsTypo, insists;
+
+    /// <summary>When a linearizable read has last shown that typo.</summary>
+    private TimeSpan? typoStoredAt;
 
     public static void AddTo(Shop shop) => new Prices(shop).AddRules();
 
@@ -34,19 +39,32 @@ internal sealed class Prices(Shop shop)
             if (!process.IsNode) raft.Services.AddOptions<LimitOptions>(ClientKey).BindConfiguration("Quotas");
         });
         shop.AddJob(shop.HasWork, job => job.RepeatAsync(shop.Random.NextBetween(4, 12), end => ChangeAsync(job, end)));
-        shop.ExpectProgress("settings arrive", shop.AddJob(_ => true, ReadAsync), job => job.HasWaitedFor(5), promptSeconds: 14);
-        shop.ExpectCheck("raft-settings", process => shop.IsCutOff(process) ? false : null, withinSeconds: 16);
-        shop.Add(new Fault("invalid setting", MakeTypo) { CanLast = true, Weight = 5 });
-        shop.Swarm
-            .HoldsOrIsReported("an invalid setting is reported", () => shop.Swarm.Now - invalidAt > TimeSpan.FromSeconds(13), "settings");
+        shop.AddJob(process => process.IsNode, job => job.RepeatAsync(1, end => OperateAsync(job, end)));
+        var readers = shop.AddJob(_ => true, ReadAsync);
+        shop.ExpectProgress("settings arrive", readers, job => job.HasWaitedFor(5) && !MustReject(job.Process), promptSeconds: 14);
+        shop.ExpectCheck("raft-settings", process => shop.IsCutOff(process) || MustReject(process) ? false : null, withinSeconds: 16);
+        shop.Add(new Fault("invalid setting", MakeSharedTypo) { CanLast = true, Weight = 2 });
+
+        // It cannot last, because no client can start meanwhile.
+        shop.Add(new Fault("invalid setting for clients", MakeClientTypo) { Weight = 3 });
     }
 
-    private void MakeTypo(Incident incident)
+    private bool IsRecent(TimeSpan? time) => shop.Swarm.Now - time < TimeSpan.FromSeconds(2);
+
+    private bool MustReject(SwarmProcess process) => !process.IsNode && IsRecent(typoStoredAt);
+
+    private void MakeSharedTypo(Incident incident)
     {
-        var key = incident.Random.NextInt(2) == 0 ? SharedKey : ClientKey;
-        incident.Detail = $"{key}={Invalid}";
-        wanted[key] = Invalid;
-        incident.OnEnd(() => wanted[key] = Valid);
+        sharedValue = Invalid;
+        incident.OnEnd(() => sharedValue = Valid);
+    }
+
+    private void MakeClientTypo(Incident incident)
+    {
+        wantsTypo = true;
+        insists = incident.Random.NextBool(0.5);
+        incident.Detail = insists ? "forced" : "undone if it is rejected";
+        incident.OnEnd(() => wantsTypo = false);
     }
 
     private async Task ReadAsync(Job job)
@@ -58,6 +76,8 @@ internal sealed class Prices(Shop shop)
             Check(job, prices.CurrentValue);
             var isCurrent = prices.CurrentValue.Offer == job.Get<IConfiguration>()[OfferKey];
             shop.Swarm.Assert("options follow a removal", isCurrent, job.Process.Name);
+            var hasTypo = job.Get<IConfiguration>()[ClientKey] == Invalid;
+            shop.Swarm.Assert("no process takes a value that it rejects", job.Process.IsNode || !hasTypo, job.Process.Name);
             var limits = job.Get<IOptionsMonitor<LimitOptions>>();
             GC.KeepAlive((limits.CurrentValue, limits.Get(ClientKey)));
         }
@@ -82,24 +102,45 @@ internal sealed class Prices(Shop shop)
         var call = changes.Begin();
         var change = new SettingsChange().If("Prices:Price", price).Set("Prices:Price", $"{next}").Set("Prices:Copy", $"{next}");
         if (!shop.IsQuiet && await settings.TryChangeAsync(change, end)) changes.OnResult(call, next);
-        if (!shop.IsQuiet && next % 8 == 0) await settings.SetAsync(OfferKey, "sale", end);
+        if (!shop.IsQuiet && next % 8 == 0) await MakeOfferAsync(settings, end);
         if (!shop.IsQuiet && next % 8 == 1) await settings.ChangeAsync(new SettingsChange().Remove(OfferKey), end);
 
         shop.Swarm.Assert("a value that the nodes reject is refused", stored.GetValueOrDefault(SharedKey) != Invalid);
-        if (IsStartRefusedWithoutReporter()) wanted[ClientKey] = Valid;       // the operator follows the error's advice
-
-        var hasClient = shop.Swarm.Processes.Any(process => process is { IsNode: false, IsHealthy: true });
-        if (stored.GetValueOrDefault(ClientKey) == Invalid && hasClient) invalidAt = shop.Swarm.Now;
-        foreach (var (key, value) in wanted.Where(pair => pair.Value != stored.GetValueOrDefault(pair.Key)).ToList())
-            await TrySetAsync(settings, key, value, end);
+        if (stored.GetValueOrDefault(SharedKey) != sharedValue) await TrySetAsync(settings, SharedKey, sharedValue, end);
     }
 
-    /// <summary>A typo that was stored while no client ran has no report. It must fail each start, until it is corrected.</summary>
-    private bool IsStartRefusedWithoutReporter()
+    private async Task MakeOfferAsync(RaftSettings settings, CancellationToken end)
     {
-        var clients = shop.Swarm.Processes.Where(process => !process.IsNode).ToList();
-        return !clients.Exists(client => client.IsServing)
-            && clients.Exists(client => client.LastExit?.Contains($"settings set {ClientKey}", StringComparison.Ordinal) == true);
+        var rejection = await settings.ChangeAndWaitAsync(new SettingsChange().Set(OfferKey, "sale"), end);
+
+        // A restore can give a revision to a second change.
+        shop.Swarm.Assert("a valid change is not blamed", !rejection.Exists(one => one.IsCausedByChange) || shop.DataLossCount > 0);
+    }
+
+    /// <summary>Makes and corrects the typo that only clients reject. It runs at the nodes, as the requests of the tool do.</summary>
+    private async Task OperateAsync(Job job, CancellationToken end)
+    {
+        if (!wantsTypo && job.Get<IConfiguration>()[ClientKey] != Invalid) return;
+
+        var settings = job.Get<RaftSettings>();
+        if ((await settings.ReadAsync(end)).GetValueOrDefault(ClientKey) == Invalid)
+        {
+            typoStoredAt = shop.Swarm.Now;
+
+            // The operator follows the advice in the error of a start.
+            if (shop.Swarm.Processes.Any(process => !process.IsNode && IsRecent(process.FailedAt))) wantsTypo = false;
+            if (!wantsTypo) await settings.SetAsync(ClientKey, Valid, end);
+        }
+        else if (wantsTypo)
+        {
+            var rejection = await settings.ChangeAndWaitAsync(new SettingsChange().Set(ClientKey, Invalid), end);
+
+            // After a restore, that revision could be a change of the price.
+            if (insists || shop.DataLossCount > 0 || rejection.Case is not SettingsRejection { IsCausedByChange: true } caused) return;
+
+            await settings.UndoAsync(caused.Revision, end);
+            wantsTypo = false;
+        }
     }
 
     private static async Task TrySetAsync(RaftSettings settings, string key, string value, CancellationToken end)
@@ -110,7 +151,7 @@ internal sealed class Prices(Shop shop)
         }
         catch (ArgumentException) when (value == Invalid)
         {
-            // Only a node can store a value that the clients reject.
+            // The refusal is expected.
         }
     }
 
