@@ -8,6 +8,9 @@ namespace RxRaft.Hosting;
 /// <summary>What operators can do with jobs, as <c>rxraft jobs</c> does. Nothing here checks permissions: the caller must.</summary>
 public static class RaftJobOperations
 {
+    /// <summary>An operator can type any date, but the calculations of a schedule overflow near the last one.</summary>
+    private const int MaxYear = 2_400;
+
     /// <summary>Returns all jobs in the order of their names. The read is linearizable.</summary>
     /// <param name="operations">Those of any node.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
@@ -48,14 +51,20 @@ public static class RaftJobOperations
     /// <summary>Skips one occurrence of a job, and cancels its attempt if it has one. All others stay as they are.</summary>
     /// <param name="operations">Those of any node.</param>
     /// <param name="name">As it was passed to <c>AddJob</c>.</param>
-    /// <param name="occurrence">The current or the next one. For one that was given up, this only ends the alarm.</param>
+    /// <param name="occurrence">The current or the next one. For one that was given up or too late, this only ends the alarm.</param>
     /// <param name="author">The operator's name. The history shows it for manual runs and for skipped occurrences.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
     /// <exception cref="RaftRequestException">The request has failed, there is no such job or occurrence, or that is completed.</exception>
-    public static Task SkipJobAsync(
+    public static async Task SkipJobAsync(
         this RaftOperations operations, string name, DateTimeOffset occurrence, string author,
-        CancellationToken cancellationToken = default) =>
-        ControlAsync(operations, name, new JobAction.Skip(occurrence), author, cancellationToken);
+        CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(operations);
+        await operations.WaitUntilCurrentAsync(cancellationToken).ConfigureAwait(false);
+        var job = FindTable(operations.Node)?.Jobs.GetValueOrDefault(GetGroup(name));
+        var skip = new JobAction.Skip(occurrence, job is null ? null : CreateCalendarBefore(job, occurrence));
+        await ControlAsync(operations, name, skip, author, cancellationToken).ConfigureAwait(false);
+    }
 
     /// <summary>Removes a job that no process has any more, with its history and its alarms.</summary>
     /// <param name="operations">Those of any node.</param>
@@ -67,9 +76,20 @@ public static class RaftJobOperations
 
     /// <summary>Returns the jobs as far as a node has applied its log.</summary>
     internal static IEnumerable<JobStatus> GetJobs(RaftNode node) =>
-        node.FindPart(WorkersPart.Instance.Name) is RaftNode<WorkerTable, WorkerCommand, WorkerResult> workers
-            ? workers.LatestState.State.Jobs.Select(job => job.Value.GetStatus(JobState.GetName(job.Key)))
-            : [];
+        FindTable(node)?.Jobs.Select(job => job.Value.GetStatus(JobState.GetName(job.Key))) ?? [];
+
+    private static WorkerTable? FindTable(RaftNode node) =>
+        (node.FindPart(WorkersPart.Instance.Name) as RaftNode<WorkerTable, WorkerCommand, WorkerResult>)?.LatestState.State;
+
+    /// <returns>Null if the cluster needs none, or this node does not know the zone.</returns>
+    private static JobCalendar? CreateCalendarBefore(JobState job, DateTimeOffset occurrence)
+    {
+        if (job.GetSkipRule() is null || occurrence <= job.Next || occurrence.Year > MaxYear) return null;
+        if (JobSchedule.TryParse(job.Definition) is not { } schedule) return null;
+
+        var position = job.GetPosition() with { Clock = occurrence.ToUniversalTime().AddSeconds(-1) };
+        return new AlignedSchedule(schedule, position).CreateCalendar();
+    }
 
     private static string GetGroup(string name) => JobState.GroupPrefix + (name ?? throw new ArgumentNullException(nameof(name)));
 

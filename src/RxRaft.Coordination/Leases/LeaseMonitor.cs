@@ -12,12 +12,16 @@ internal sealed class LeaseMonitor<TState, TCommand, TResult>(ILeaseStateMachine
 {
     private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(100), PausePerLease = TimeSpan.FromMicroseconds(20);
 
+    /// <summary>If two checks are further apart, the leader itself has stalled. The longest regular pause is 300 ms.</summary>
+    private static readonly TimeSpan MaxCheckInterval = TimeSpan.FromSeconds(1);
+
     private readonly Lock gate = new();
     private readonly IStopwatch clock = scheduler.StartStopwatch();
     private volatile RaftNode<TState, TCommand, TResult>? node;
     private IPeerRequests? peers;
     private LeaseWatch watch = new(default, machine.RenewalsPerLifetime);
     private Task[] proposals = [];
+    private TimeSpan lastCheck;
 
     /// <remarks>Read it within the lock, so that the watch never gets an older table than before.</remarks>
     private LeaseTable Table => machine.GetLeases(node!.LatestState.State);
@@ -104,7 +108,16 @@ internal sealed class LeaseMonitor<TState, TCommand, TResult>(ILeaseStateMachine
         lock (gate)
         {
             if (term != watch.Term) watch = new(term, machine.RenewalsPerLifetime);
-            (watch, silent) = watch.FindSilent(Table, clock.Elapsed);
+
+            // The clock is read after the table, because a version counts from the time at which it is first seen.
+            var table = Table;
+            var now = clock.Elapsed;
+
+            // The allowed interval still counts, so that a dead holder expires even if every check is late.
+            var stall = now - lastCheck - MaxCheckInterval;
+            if (stall > TimeSpan.Zero) watch = watch.ExcludeStall(stall, now);
+            lastCheck = now;
+            (watch, silent) = watch.FindSilent(table, now);
         }
 
         if (silent is [] || !proposals.All(proposal => proposal.IsCompleted)) return;

@@ -57,6 +57,14 @@ internal sealed record LeaseWatch(Term Term, int RenewalsPerLifetime)
         return (this with { Contacts = contacts.ToImmutable() }, [.. silent]);
     }
 
+    /// <summary>Takes a time in which the leader could not answer out of the silence of each holder. No lease ends earlier by it.</summary>
+    public LeaseWatch ExcludeStall(TimeSpan stall, TimeSpan now)
+    {
+        var contacts = Contacts.ToBuilder();
+        foreach (var (id, contact) in Contacts) contacts[id] = contact with { Time = Durations.Min(contact.Time + stall, now) };
+        return this with { Contacts = contacts.ToImmutable() };
+    }
+
     /// <summary>A little more than the time between renewals. If the holder is only late, that costs two commands.</summary>
     private TimeSpan GetMaxSilence(TimeSpan lifetime) => lifetime / RenewalsPerLifetime + lifetime / 16;
 

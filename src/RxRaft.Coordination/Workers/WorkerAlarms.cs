@@ -22,12 +22,12 @@ public static class WorkerAlarms
     public static readonly AlarmKind JobOverdue = new(nameof(JobOverdue));
 
     /// <summary>
-    /// The named job keeps failing. It has given up an occurrence because of <c>MaxAttempts</c> or <c>StartingDeadline</c>. Or at least
+    /// The named job keeps failing. It has lost an occurrence because of <c>MaxAttempts</c> or <c>StartingDeadline</c>. Or at least
     /// three attempts have thrown or timed out, over at least 30 s. Or three of its processes in a row have died.
     /// </summary>
     /// <remarks>
     /// <c>rxraft jobs history</c> names the error and the process. Remove the cause, and wait for the next attempt, or start one with
-    /// <c>rxraft jobs run</c>. The alarm ends with the next completed run, or with <c>rxraft jobs skip</c> for the failed occurrence.
+    /// <c>rxraft jobs run</c>. The alarm ends with the next completed run, or with <c>rxraft jobs skip</c> for the lost occurrence.
     /// A pause hides it until the job is resumed.
     /// </remarks>
     public static readonly AlarmKind JobFailing = new(nameof(JobFailing));

@@ -39,10 +39,9 @@ internal sealed class ClientConnection : IDisposable
     private bool awaitsCredits, isStatusQueued;
 
     private ClientConnection(
-        Connection connection, ClientVersion client, ClientAccess access, IRequestHandler handler, TcpTransportOptions options,
-        SharedLimit requests)
+        Connection connection, ClientVersion client, ClientAccess access, IRequestHandler handler, TcpTransportOptions options)
     {
-        unanswered = new(requests, access.Share.Owner);
+        unanswered = new(access.Share.Owner);
         (this.connection, this.client, this.access, this.handler, this.options) = (connection, client, access, handler, options);
         credits = new(Loop, Credits.Start(options.FrameTimeout, Loop.Time), () => new CreditInput.Tick(connection.Traffic), Execute);
         replies = CreateLane(lane => Loop.Schedule(lane.Execute));
@@ -55,10 +54,9 @@ internal sealed class ClientConnection : IDisposable
     private IEventLoop Loop => connection.Loop;
 
     /// <summary>Serves a client until its connection or the node ends. Call it on the loop of the connection.</summary>
-    /// <param name="requests">See <see cref="WaitingRequests"/>.</param>
     public static void Serve(
-        Connection connection, ClientVersion client, ClientAccess access, IRequestHandler handler, TcpTransportOptions options,
-        SharedLimit requests) => new ClientConnection(connection, client, access, handler, options, requests).Start();
+        Connection connection, ClientVersion client, ClientAccess access, IRequestHandler handler, TcpTransportOptions options) =>
+        new ClientConnection(connection, client, access, handler, options).Start();
 
     public void Dispose()
     {
@@ -136,14 +134,15 @@ internal sealed class ClientConnection : IDisposable
 
     private void Accept(Request request, int cost, int frameBytes)
     {
-        var amount = 0;
+        RequestShare share = default;
         if (FindScope(request, In(replies)) is not { } scope) return;
 
         if (request is not { Command: null, Read: null, HasCall: false })
         {
-            if (!TryAdmit(WaitingRequests.GetAmount(frameBytes), In(replies))) return;
+            var needed = new RequestShare(scope.Handler.RequestLimit, WaitingRequests.GetAmount(frameBytes));
+            if (!TryAdmit(needed, In(replies))) return;
 
-            amount = WaitingRequests.GetAmount(frameBytes);
+            share = needed;
         }
 
         hasQueuedCommands |= request.Command is not null;
@@ -154,14 +153,14 @@ internal sealed class ClientConnection : IDisposable
         else if (request is not { Observe: null, Subscribe: null }) subscriptions.Add(scope, request, In(replies));
         else CloseOnFailure(AnswerAsync(scope, request, In(request is { ReadStale: null, HasCall: false } ? replies : readReplies)));
 
-        ReplyTarget In(MessageLane<QueuedReply> lane) => new(lane, request.Id, cost, amount);
+        ReplyTarget In(MessageLane<QueuedReply> lane) => new(lane, request.Id, cost, share);
     }
 
-    private bool TryAdmit(int amount, ReplyTarget target)
+    private bool TryAdmit(RequestShare share, ReplyTarget target)
     {
-        if (unanswered.TryTake(amount)) return true;
+        if (unanswered.TryTake(share)) return true;
 
-        var reason = refusal ??= $"{options.NodeId} is busy: {unanswered.DescribeLimit()}";
+        var reason = refusal ??= $"{options.NodeId} is busy: {WaitingRequests.DescribeLimit(share.Limit)}";
         target.Send(() => new() { Retry = reason });
         return false;
     }
@@ -273,7 +272,7 @@ internal sealed class ClientConnection : IDisposable
         var reply = queued.Create();
         reply?.Id = queued.Id;
         if (reply?.Rejected is { } rejected && IsLackOfRoom((RejectionCause)rejected.Cause)) access.OnLimitReached(rejected.Reason);
-        if (queued.Amount > 0) unanswered.Return(queued.Amount);
+        if (queued.Share.Amount > 0) unanswered.Return(queued.Share);
         if (queued.Cost > 0) ReturnCredits(queued.Cost);
         return reply;
     }

@@ -13,6 +13,9 @@ internal interface IRequestHandler
     /// <summary>Emits after each change of the leader, the term, the members or the readiness. Completes when the node ends.</summary>
     IObservable<Unit> StatusChanges { get; }
 
+    /// <summary>Limits the <see cref="WaitingRequests"/> of this state machine only, so that its overload costs no other a lease.</summary>
+    SharedLimit RequestLimit { get; }
+
     /// <summary>Returns the handler of a part or of <see cref="PartLevel.Main"/>, at the same node.</summary>
     Either<RequestOutcome.Rejected, IRequestHandler> GetHandler(string part);
 

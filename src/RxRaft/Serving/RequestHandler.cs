@@ -29,6 +29,7 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
         commands = new(node, machine);
         queries = new(node, machine);
         answerCall = machine.Definition?.Answer;
+        RequestLimit = WaitingRequests.CreateLimit(node.State.Options.Limits);
 
         // The subscription ends with the node. It begins on demand, because the connections use only one of the handlers for it.
         StatusChanges = node.Runtime.Observers.States
@@ -42,6 +43,8 @@ internal sealed class RequestHandler<TState, TCommand, TResult> : IRequestHandle
     }
 
     public IObservable<Unit> StatusChanges { get; }
+
+    public SharedLimit RequestLimit { get; }
 
     public Either<Rejected, IRequestHandler> GetHandler(string part) => served.Get(part);
 

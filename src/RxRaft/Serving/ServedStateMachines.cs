@@ -21,9 +21,7 @@ internal sealed class ServedStateMachines(
         // Any handler can do what concerns the whole node.
         var first = handlers.Values.First();
         clients.FindRejection = (part, client) => handlers.GetValueOrDefault(part)?.FindRejection(client);
-        var requests = WaitingRequests.CreateLimit(node.State.Options.Limits);
-        clients.Handler = (connection, client, access) =>
-            ClientConnection.Serve(connection, client, access, first, clients.Options, requests);
+        clients.Handler = (connection, client, access) => ClientConnection.Serve(connection, client, access, first, clients.Options);
     }
 
     public Either<RequestOutcome.Rejected, IRequestHandler> Get(string part) =>

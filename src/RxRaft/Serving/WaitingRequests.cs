@@ -1,10 +1,14 @@
+using System.Collections.Generic;
 using System.Threading;
 
 namespace RxRaft;
 
-/// <summary>What the unanswered commands and reads of one connection take of a limit that all remote clients share. Thread-safe.</summary>
-/// <remarks>The node's own queues know no clients. Without this limit, one client with many connections could keep them full.</remarks>
-internal sealed class WaitingRequests(SharedLimit shared, string owner) : IDisposable
+/// <summary>What one request takes of the <see cref="IRequestHandler.RequestLimit"/> of its part.</summary>
+internal readonly record struct RequestShare(SharedLimit Limit, int Amount);
+
+/// <summary>What the unanswered commands and reads of one connection take of the limits for remote clients. Thread-safe.</summary>
+/// <remarks>The node's own queues know no clients. Without a limit, one client with many connections could keep them full.</remarks>
+internal sealed class WaitingRequests(string owner) : IDisposable
 {
     /// <summary>Half of the default queues, and more than the credits of one connection can fill.</summary>
     private const int MinLimit = 8_192;
@@ -13,47 +17,48 @@ internal sealed class WaitingRequests(SharedLimit shared, string owner) : IDispo
     private const int BytesPerUnit = 4 << 10;
 
     private readonly Lock gate = new();
-    private int held;
+    private readonly Dictionary<SharedLimit, int> held = [];
     private bool isDisposed;
 
-    /// <summary>Leaves half of the node's queues for its own process, and for the reserves of the other names.</summary>
+    /// <summary>Leaves half of the node's queues for its own process, for other parts, and for the reserves of other names.</summary>
     public static SharedLimit CreateLimit(Limits limits) =>
         new(Math.Max(MinLimit, Math.Min(limits.MaxPendingProposals, limits.MaxPendingReads) / 2));
 
     public static int GetAmount(int requestBytes) => 1 + requestBytes / BytesPerUnit;
 
-    public bool TryTake(int amount)
+    public bool TryTake(RequestShare share)
     {
         lock (gate)
         {
-            if (isDisposed || !shared.TryTake(new(owner, amount))) return false;
+            if (isDisposed || !share.Limit.TryTake(new(owner, share.Amount))) return false;
 
-            held += amount;
+            held[share.Limit] = held.GetValueOrDefault(share.Limit) + share.Amount;
             return true;
         }
     }
 
-    public void Return(int amount)
+    public void Return(RequestShare share)
     {
         lock (gate)
         {
             if (isDisposed) return;
 
-            held -= amount;
-            shared.Return(new(owner, amount));
+            held[share.Limit] -= share.Amount;
+            share.Limit.Return(new(owner, share.Amount));
         }
     }
 
-    public string DescribeLimit() =>
-        TextFormat.Invariant($"remote clients already have {shared.Limit} waiting commands and reads, {shared.DescribeLargest()}: ")
-        + "send less at a time, or raise Limits:MaxPendingProposals and Limits:MaxPendingReads";
+    public static string DescribeLimit(SharedLimit shared) =>
+        TextFormat.Invariant($"remote clients already have {shared.Limit} waiting commands and reads in one part, ")
+        + $"{shared.DescribeLargest()}: send less at a time, or raise Limits:MaxPendingProposals and Limits:MaxPendingReads";
 
     /// <summary>Returns all, because a closed connection creates no more replies.</summary>
     public void Dispose()
     {
         lock (gate)
         {
-            Return(held);
+            foreach (var (limit, amount) in held) limit.Return(new(owner, amount));
+            held.Clear();
             isDisposed = true;
         }
     }

@@ -22,7 +22,7 @@ public sealed class ClientConnectionTests : IDisposable
 
     private readonly FakeHandler node;
     private readonly ConcurrentQueue<Reply> replies = new();
-    private readonly SharedLimit requests = WaitingRequests.CreateLimit(Limits.Default);
+    private readonly SharedLimit requests;
     private readonly List<string> reportedLimits = [];
     private readonly TestScheduler time = new();
     private readonly SocketProcess process;
@@ -35,7 +35,8 @@ public sealed class ClientConnectionTests : IDisposable
     {
         process = new SimulatedSockets(time, seed: 1).StartProcess(IPAddress.Loopback);
         loop = process.StartLoop("test", _ => { });
-        node = new(process);
+        node = new(process) { Part = new(process) };
+        requests = node.RequestLimit;
         using var listener = process.Listen(new(process.Host, 0), backlog: 1);
         clientSide = new(process.Connect(listener.LocalEndPoint, loop, () => { }, failure => throw failure), loop);
         Run(1_000);
@@ -85,6 +86,20 @@ public sealed class ClientConnectionTests : IDisposable
 
         Assert.Equal(0, requests.GetAmount("the client 'shop'"));
         Assert.Empty(reportedLimits);
+    }
+
+    [Fact]
+    public void Part_at_its_limit_does_not_refuse_the_commands_of_another()
+    {
+        Assert.True(requests.TryTake(new("the client 'shop'", requests.Limit)));
+        Connect();
+
+        Send(1, new() { Command = new() });
+        Send(1, new() { Command = new(), Part = new() { Name = "locks" } });
+        Run(100);
+
+        Assert.Equal((0, 1), (node.RequestCount, node.Part!.RequestCount));
+        Assert.Equal(1, node.Part.RequestLimit.GetAmount("the client 'shop'"));
     }
 
     [Fact]
@@ -343,7 +358,7 @@ public sealed class ClientConnectionTests : IDisposable
 
     private void Serve(TimeSpan frameTimeout) => ClientConnection.Serve(
         nodeSide, ClientVersion.Unknown, new("shop", permissions: null, new(default), _ => { }) { OnLimitReached = reportedLimits.Add },
-        node, new(Name, new(1), new(process.Host, 0)) { FrameTimeout = frameTimeout, Network = process }, requests);
+        node, new(Name, new(1), new(process.Host, 0)) { FrameTimeout = frameTimeout, Network = process });
 
     private void Connect()
     {
@@ -390,6 +405,10 @@ public sealed class ClientConnectionTests : IDisposable
     {
         public TaskCompletionSource MayAnswer { get; private set; } = new();
 
+        public SharedLimit RequestLimit { get; } = WaitingRequests.CreateLimit(Limits.Default);
+
+        public FakeHandler? Part { get; init; }
+
         public int ValueCount { get; private set; }
 
         /// <summary>For each linearizable read, the number of requests that share it.</summary>
@@ -423,7 +442,8 @@ public sealed class ClientConnectionTests : IDisposable
 
         public RequestOutcome.Rejected? FindRejection(ClientVersion client) => null;
 
-        public LanguageExt.Either<RequestOutcome.Rejected, IRequestHandler> GetHandler(string part) => this;
+        public LanguageExt.Either<RequestOutcome.Rejected, IRequestHandler> GetHandler(string part) =>
+            part == PartLevel.Main ? this : Part!;
 
         public Reply GetStatus() => new() { Status = new() };
 

@@ -44,6 +44,16 @@ public sealed class LeaseTests
     }
 
     [Fact]
+    public void Stall_of_the_leader_is_not_the_silence_of_a_holder()
+    {
+        var heard = Watch.Renew(Opened, Renewal, Seconds(1)).Watch;
+
+        var resumed = heard.ExcludeStall(Seconds(20), now: Seconds(22));
+
+        Assert.Equal([new(Id, Version: 1, Remaining: Seconds(6))], resumed.FindSilent(Opened, Seconds(25)).Silent);
+    }
+
+    [Fact]
     public void Deadline_is_at_most_one_lifetime_away() =>
         Assert.Equal(Seconds(10), Apply(Opened, SetDeadline(Seconds(3_600)), index: 2).Entries[Id].Deadline);
 

@@ -4,7 +4,7 @@ namespace RxRaft.Hosting;
 /// <param name="SkipUntil">The occurrences up to this time, inclusive, will be skipped.</param>
 internal sealed record JobPosition(
     long Version, JobDefinition Definition, DateTimeOffset Clock, DateTimeOffset Cursor, DateTimeOffset Next, DateTimeOffset SkipUntil,
-    bool IsDue);
+    bool IsDue, TimeSpan NextOffset);
 
 /// <summary>The occurrences since the cursor of a job. The cluster cannot compute them, because it must not use time zones.</summary>
 /// <param name="Version">That of the position. The calendar is void for any other.</param>
@@ -14,6 +14,9 @@ internal sealed record JobPosition(
 /// <param name="Next">The first one after that clock and after the cursor.</param>
 internal sealed record JobCalendar(long Version, Occurrences? Skipped, Occurrences? Missed, DateTimeOffset? Latest, DateTimeOffset Next)
 {
+    /// <inheritdoc cref="JobState.NextOffset"/>
+    public TimeSpan NextOffset { get; init; }
+
     /// <param name="getPast">Returns the next occurrence under the schedule that the cluster has. The past stays as it was.</param>
     /// <param name="getFuture">Does that under the schedule of this process.</param>
     public static JobCalendar Create(

@@ -44,7 +44,8 @@ internal abstract record JobAction
     public sealed record Resume : JobAction;
 
     /// <param name="Occurrence">Compared in whole seconds, as it is shown.</param>
-    public sealed record Skip(DateTimeOffset Occurrence) : JobAction;
+    /// <param name="Before">The calendar just before it, because the cursor stands still in a pause; null if there is none.</param>
+    public sealed record Skip(DateTimeOffset Occurrence, JobCalendar? Before = null) : JobAction;
 }
 
 /// <summary>What a <see cref="JobState"/> has decided, besides its own change.</summary>

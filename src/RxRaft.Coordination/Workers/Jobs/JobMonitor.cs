@@ -19,8 +19,11 @@ internal static class JobMonitor
 
     /// <summary>Returns the message of the alarm; null if no job is failing.</summary>
     public static string? DescribeFailing(WorkerTable table) => Describe(table, job => job.IsFailing, job =>
-        $"has been failing since {Dates.Format(job.Failures!.Since)}, last with {job.Failures.Error}"
-        + (job.Failures.HasGivenUp ? ", and has given up an occurrence" : "") + ": see rxraft jobs history");
+        job.Failures is { } failures && failures.NeedsAlarm()
+            ? $"has been failing since {Dates.Format(failures.Since)}, last with {failures.Error}"
+                + (failures.HasGivenUp ? ", and has given up an occurrence" : "") + ": see rxraft jobs history"
+            : $"has skipped {Dates.Format(job.TooLate!.Value)}, because it could not start within its StartingDeadline: "
+                + "catch up with rxraft jobs run, or accept the loss with rxraft jobs skip");
 
     /// <summary>Counts the occurrences of each job by their outcomes. Only at the leader, so that a sum over the nodes is right.</summary>
     public static IEnumerable<Measurement<long>> Measure(RaftNode<WorkerTable, WorkerCommand, WorkerResult> node) =>

@@ -18,7 +18,10 @@ public sealed class JobOptions : WorkOptions
     public TimeSpan MaxBackoff { get; set; } = TimeSpan.FromMinutes(30);
 
     /// <summary>No attempt starts later than this after its occurrence. 10 s to 366 days. Default: no limit.</summary>
-    /// <remarks>The occurrence is then skipped, or given up if it has begun. See <c>startingDeadlineSeconds</c> in Kubernetes.</remarks>
+    /// <remarks>
+    /// The occurrence is then skipped, or given up if it has begun. Both raise <see cref="WorkerAlarms.JobFailing"/>.
+    /// See <c>startingDeadlineSeconds</c> in Kubernetes.
+    /// </remarks>
     public TimeSpan? StartingDeadline { get; set; }
 
     /// <summary>

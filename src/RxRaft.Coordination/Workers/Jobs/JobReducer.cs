@@ -50,6 +50,7 @@ internal static class JobReducer
         Skipping = job.Skipping is { Reason: JobReason.Paused } rule ? rule with { Until = Dates.Min(rule.Until, now) } : null,
         Failures = job.Failures?.WithoutHold(),
         LastCompleted = job.LastCompleted > now ? null : job.LastCompleted,
+        TooLate = job.TooLate > now ? null : job.TooLate,
     };
 
     private static bool Accepts(this JobState job, JobInput.Ready ready, DateTimeOffset now) =>
@@ -65,6 +66,7 @@ internal static class JobReducer
             Definition = definition,
             Cursor = Dates.Max(job.Cursor, until),
             Next = calendar.Next,
+            NextOffset = calendar.NextOffset,
             Queued = calendar.Latest ?? job.Queued,
             Skipping = job.Skipping is { } ahead && ahead.Until > until && ahead.Until <= calendar.Next ? ahead : null,
         };
@@ -91,10 +93,12 @@ internal static class JobReducer
             job.EndOccurrence(JobOutcome.GivenUp, JobReason.Superseded).Then(one => one.Dispatch(ready)),
         { Current: { } run } when run.RetryAt > job.Clock => job,
         { Current: { } run } when job.Clock - run.Occurrence > job.Definition.StartingDeadline =>
-            (run.Attempt is null ? job.EndOccurrence(JobOutcome.Skipped, JobReason.TooLate) : job.GiveUp(JobReason.TooLate))
-                .Then(one => one.Dispatch(ready)),
+            (run.Attempt is null ? job.SkipAsTooLate() : job.GiveUp(JobReason.TooLate)).Then(one => one.Dispatch(ready)),
         _ => job.Start(ready),
     };
+
+    private static Next SkipAsTooLate(this JobState job) =>
+        (job with { TooLate = job.Current!.Occurrence }).EndOccurrence(JobOutcome.Skipped, JobReason.TooLate);
 
     private static JobState Start(this JobState job, JobInput.Ready ready)
     {
@@ -138,7 +142,7 @@ internal static class JobReducer
     private static Next Complete(this JobState job, DateTimeOffset occurrence)
     {
         var last = occurrence - job.Clock > MaxClockError ? job.LastCompleted : occurrence;
-        return (job with { Failures = null, LastCompleted = last }).EndOccurrence(JobOutcome.Completed, JobReason.None);
+        return (job with { Failures = null, TooLate = null, LastCompleted = last }).EndOccurrence(JobOutcome.Completed, JobReason.None);
     }
 
     private static JobState TakeBackDeath(this JobState job, OpenOccurrence run) => job with
@@ -205,7 +209,8 @@ internal static class JobReducer
             Current = job.Current is { } held && !job.IsRunning ? held with { OverdueAt = Dates.Never } : job.Current,
             Skipping = job.Skipping?.Until > job.Clock ? job.Skipping : new(job.Clock, JobReason.Paused, job.PausedBy!),
         },
-        JobAction.Skip(var occurrence) => job.SkipOne(occurrence.ToUnixTimeSeconds(), author),
+        JobAction.Skip(var occurrence, var before) =>
+            job.PassSkipped(before).Then(one => one.SkipOne(occurrence.ToUnixTimeSeconds(), author)),
         _ => throw Unreachable.Case(action),
     };
 
@@ -214,6 +219,15 @@ internal static class JobReducer
     {
         var current = job.Current is { } run ? run with { IsRequested = false } : null;
         return (job with { PausedBy = job.PausedBy ?? author, Current = current }).SkipQueued(JobReason.Paused, author);
+    }
+
+    /// <summary>Records what a pause has skipped so far, if the calendar has exactly that. The coming occurrence is then known.</summary>
+    private static Next PassSkipped(this JobState job, JobCalendar? calendar)
+    {
+        if (calendar is not { Skipped: { } skipped, Latest: null } || job.GetSkipRule() is not { } rule) return job;
+
+        var isCurrent = skipped.First == job.Next && skipped.Last <= Dates.Min(rule.Until, job.Clock) && job.Clock < calendar.Next;
+        return isCurrent ? job.AdvanceCursor(calendar, job.Definition, until: job.Clock) : job;
     }
 
     /// <remarks>The operator names the occurrence, so a request that comes late, or twice, cannot hit the next one.</remarks>
@@ -225,6 +239,7 @@ internal static class JobReducer
             return job.IsRunning ? skipped.With(new JobEffect.Cancel()) : skipped;
         }
 
+        if (job.TooLate?.ToUnixTimeSeconds() == second) return job with { TooLate = null };
         if (job.Queued?.ToUnixTimeSeconds() == second) return job.SkipQueued(JobReason.Operator, author);
         if (job.KnownNext?.ToUnixTimeSeconds() == second)
             return job.Skipping?.Until >= job.Next ? job : job with { Skipping = new(job.Next, JobReason.Operator, author) };

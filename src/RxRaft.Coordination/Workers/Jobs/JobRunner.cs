@@ -72,10 +72,12 @@ internal sealed class JobRunner(
     private JobCalendar? CreateCalendar(JobPosition? position)
     {
         if (position is null) return null;
+        if (position.Definition.HasScheduleOf(definition)) return new AlignedSchedule(schedule, position).CreateCalendar();
 
         // Of a schedule that this process cannot read, only the next occurrence is known.
-        var past = position.Definition.HasScheduleOf(definition) ? schedule : JobSchedule.TryParse(position.Definition);
-        return JobCalendar.Create(position, past is null ? GetKnownNext : past.GetNext, schedule.GetNext);
+        var past = JobSchedule.TryParse(position.Definition) is { } old ? new AlignedSchedule(old, position) : null;
+        var calendar = JobCalendar.Create(position, past is null ? GetKnownNext : past.GetNext, schedule.GetNext);
+        return calendar with { NextOffset = schedule.Zone.GetUtcOffset(calendar.Next) };
 
         DateTimeOffset GetKnownNext(DateTimeOffset after) => after < position.Next ? position.Next : Dates.Never;
     }

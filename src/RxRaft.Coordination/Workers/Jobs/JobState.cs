@@ -21,6 +21,9 @@ internal sealed record JobState(JobDefinition Definition, DateTimeOffset Clock, 
     /// <summary>Counts the steps.</summary>
     public long Version { get; init; }
 
+    /// <summary>The local time of the next occurrence, minus its time in UTC. See <see cref="AlignedSchedule"/>.</summary>
+    public TimeSpan NextOffset { get; init; }
+
     /// <summary>The latest occurrence that is due, and waits for the current one.</summary>
     public DateTimeOffset? Queued { get; init; }
 
@@ -35,6 +38,9 @@ internal sealed record JobState(JobDefinition Definition, DateTimeOffset Clock, 
     public JobFailures? Failures { get; init; }
 
     public DateTimeOffset? LastCompleted { get; init; }
+
+    /// <summary>The latest occurrence that was skipped as too late, until a run completes or an operator accepts the loss.</summary>
+    public DateTimeOffset? TooLate { get; init; }
 
     /// <summary>Null unless the job is due.</summary>
     public DateTimeOffset? DueSince { get; init; }
@@ -68,7 +74,7 @@ internal sealed record JobState(JobDefinition Definition, DateTimeOffset Clock, 
     public bool IsOverdue => OverdueAt <= Clock;
 
     [JsonIgnore]
-    public bool IsFailing => PausedBy is null && Failures?.NeedsAlarm() == true;
+    public bool IsFailing => PausedBy is null && (TooLate is not null || Failures?.NeedsAlarm() == true);
 
     /// <summary>When the job becomes due or overdue; the maximum for never.</summary>
     [JsonIgnore]
@@ -101,7 +107,7 @@ internal sealed record JobState(JobDefinition Definition, DateTimeOffset Clock, 
     /// <summary>Returns the rule for the occurrences after the cursor; null if they are to run.</summary>
     public SkipRule? GetSkipRule() => PausedBy is null ? Skipping : new(Dates.Never, JobReason.Paused, PausedBy);
 
-    public JobPosition GetPosition() => new(Version, Definition, Clock, Cursor, Next, GetSkipRule()?.Until ?? default, IsDue);
+    public JobPosition GetPosition() => new(Version, Definition, Clock, Cursor, Next, GetSkipRule()?.Until ?? default, IsDue, NextOffset);
 
     public JobStatus GetStatus(string name) => new(name, Definition.Cron, Definition.TimeZone, Phase, History)
     {

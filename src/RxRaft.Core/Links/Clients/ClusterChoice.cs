@@ -79,7 +79,9 @@ internal sealed record ClusterChoice(ClusterIdentity Own = default, Term Restore
     }
 
     /// <summary>Whether most of the addresses cannot be those of this node's cluster.</summary>
-    private static bool IsTooSmall(ServerStatus node, Seq<ClientLink> links) => 2L * node.KnownNodes < GetConfigured(links).Count;
+    /// <remarks>A restored cluster has forgotten its former members, so its size proves nothing.</remarks>
+    private static bool IsTooSmall(ServerStatus node, Seq<ClientLink> links) =>
+        node.RestoreTerm == Term.Zero && 2L * node.KnownNodes < GetConfigured(links).Count;
 
     private ClusterChoice Choose(Option<ServerStatus> one) => one.Case is ServerStatus node ? new(node.Cluster, node.RestoreTerm) : this;
 

@@ -147,6 +147,16 @@ public sealed class ClusterChoiceTests
         Assert.True(run.State.Replacement.IsNone);
     }
 
+    [Fact]
+    public void New_client_takes_a_restored_node_that_knows_only_itself()
+    {
+        run.Given(Answer(1, Restored, knownNodes: 1));
+
+        run.WaitUntil(5_000);
+
+        Assert.Equal(Restored, Used);
+    }
+
     private static LinkChanged Answer(long link, ClusterIdentity cluster, ulong leader = 1, uint knownNodes = 3)
     {
         var members = Seq<MemberAddress>(new(S1, "a"), new(S2, "b"), new(S3, "c"));

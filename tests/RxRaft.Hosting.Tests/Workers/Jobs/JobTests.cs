@@ -285,6 +285,88 @@ public sealed class JobTests : IDisposable
         Assert.Equal("1 skipped (after the starting deadline), 2 completed", History);
     }
 
+    [Theory]
+    [InlineData("next night"), InlineData("run"), InlineData("skip")]
+    public void Occurrence_that_was_too_late_raises_an_alarm_until_it_is_covered_or_accepted(string remedy)
+    {
+        configure = job => job.StartingDeadline = TimeSpan.FromHours(3);
+        AddReplicas("a");
+        var night = Status.Occurrence!.Value;
+        Skip(hours: 12, seconds: 15);
+        Assert.Contains("StartingDeadline", FailureAlarm);
+
+        if (remedy == "run") fleet.Operate(operations => operations.RunJobAsync("report", "ada"));
+        else if (remedy == "skip") fleet.Operate(operations => operations.SkipJobAsync("report", night, "ada"));
+        else SkipTo(night.AddDays(1));
+        fleet.Advance(15);
+
+        Assert.Empty(FailureAlarm);
+    }
+
+    [Fact]
+    public void Pause_of_all_voters_uses_up_no_attempt()
+    {
+        work = (_, time, stop) => Task.Delay(TimeSpan.FromSeconds(20), time, stop);
+        configure = job => job.MaxAttempts = 1;
+        AddReplicas("a", "b");
+        int[] pauses = [9, 13, 17, 26, 11, 15, 21, 30];
+        foreach (var seconds in pauses)
+        {
+            SkipTo(Status.Occurrence!.Value);
+            foreach (var node in Cluster.Nodes) Cluster.Pause(node, TimeSpan.FromSeconds(seconds));
+            fleet.Advance(seconds + 40);
+        }
+
+        Assert.Equal(pauses.Select(_ => JobOutcome.Completed), Status.History.Select(record => record.Outcome));
+    }
+
+    [Theory]
+    [InlineData(false), InlineData(true)]
+    public void Coming_night_can_be_skipped_in_or_after_a_long_pause_without_a_replica(bool isResumed)
+    {
+        AddReplicas("a");
+        var third = Status.Occurrence!.Value.AddDays(2);
+        fleet.Operate(operations => operations.PauseJobAsync("report", "ada"));
+        Cluster.Stop(clients["a"]);
+        Skip(hours: 48, seconds: 10);
+        if (isResumed) fleet.Operate(operations => operations.ResumeJobAsync("report", "ada"));
+
+        fleet.Operate(operations => operations.SkipJobAsync("report", third, "bob"));
+
+        fleet.Operate(operations => operations.ResumeJobAsync("report", "ada"));
+        AddReplicas("b");
+        Skip(hours: 3, seconds: 15);
+        Skip(hours: 24, seconds: 15);
+        Assert.Equal("1 skipped (paused by ada), 3 skipped (by bob), 4 completed", History);
+    }
+
+    [Theory]
+    [InlineData(-1), InlineData(1), InlineData(24), InlineData(2_000_000)]
+    public void Paused_job_refuses_to_skip_another_time_than_the_coming_night(int hoursOff)
+    {
+        AddReplicas("a");
+        var wrong = Status.Occurrence!.Value.AddHours(48 + hoursOff);
+        fleet.Operate(operations => operations.PauseJobAsync("report", "ada"));
+        Skip(hours: 48, seconds: 10);
+
+        Assert.Throws<RaftRequestException>(() => fleet.Operate(operations => operations.SkipJobAsync("report", wrong, "bob")));
+    }
+
+    [Fact]
+    public void Night_runs_once_if_the_next_owner_has_other_rules_for_the_zone()
+    {
+        AddWithOffset("a", hours: 2);
+        Skip(hours: 1, seconds: 15);
+        Cluster.Stop(Owner);
+        AddWithOffset("b", hours: 1);
+        foreach (var hours in new[] { 1, 23, 1, 23, 1 }) Skip(hours, seconds: 15);
+
+        Assert.Equal("1.1#1, 2.1#1, 3.2#1", Runs);
+
+        void AddWithOffset(string name, int hours) => Add(name, raft =>
+            raft.AddJob<Report>("report", "0 3 * * *", TimeZoneInfo.CreateCustomTimeZone("Town", TimeSpan.FromHours(hours), "", "")));
+    }
+
     [Fact]
     public void Late_occurrence_runs_just_before_its_starting_deadline()
     {
