@@ -65,7 +65,10 @@ public static class RaftSettingsExtensions
     private static void ReplaceDefault(IServiceCollection services, ServiceDescriptor replacement)
     {
         var inForce = services.Last(service => service.ServiceType == replacement.ServiceType && !service.IsKeyedService);
-        if (inForce.ImplementationType?.Assembly == typeof(IOptions<>).Assembly) services[services.IndexOf(inForce)] = replacement;
+        var defaults = new ServiceCollection().AddOptions();
+        var isDefault = defaults.Any(usual => usual.ServiceType == inForce.ServiceType
+            && usual.ImplementationType == inForce.ImplementationType && usual.Lifetime == inForce.Lifetime);
+        if (isDefault) services[services.IndexOf(inForce)] = replacement;
     }
 
     private static SettingsCalls GetCalls(IServiceProvider services) => services.GetRequiredService<SettingsCalls>();

@@ -57,7 +57,7 @@ internal sealed record LeaseWatch(Term Term, int RenewalsPerLifetime)
         return (this with { Contacts = contacts.ToImmutable() }, [.. silent]);
     }
 
-    /// <summary>Takes a time in which the leader could not answer out of the silence of each holder. No lease ends earlier by it.</summary>
+    /// <summary>Subtracts a stall of the leader from the time for which each holder has been silent. That shortens no lease.</summary>
     public LeaseWatch ExcludeStall(TimeSpan stall, TimeSpan now)
     {
         var contacts = Contacts.ToBuilder();

@@ -22,4 +22,7 @@ public sealed class SettingsRejection
 
     /// <summary>Whether this change has made them invalid. If false, they are invalid without it too, so an undo would not help.</summary>
     public bool IsCausedByChange => report.IsCausedByChange;
+
+    /// <summary>Names the key, the options and the process, in English.</summary>
+    public override string ToString() => $"'{Key}' is invalid for {Options} at {Process}";
 }

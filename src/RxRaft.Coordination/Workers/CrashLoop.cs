@@ -13,16 +13,16 @@ internal static class CrashLoop
     /// <summary>The cluster sees only that a lease has expired.</summary>
     public const string Error = "a process that died or was cut off";
 
-    /// <summary>So many reach the longest spacing.</summary>
+    /// <summary>With this many deaths, the backoff is at its maximum.</summary>
     private const int MaxDeaths = 8;
 
     /// <summary>Longer than the five minutes that Kubernetes waits at most before a restart.</summary>
-    private static readonly TimeSpan MaxSpacing = TimeSpan.FromMinutes(6);
+    public static readonly TimeSpan MaxSpacing = TimeSpan.FromMinutes(6);
 
     /// <summary>The second delay of Kubernetes, which doubles in the same way.</summary>
     private static readonly TimeSpan FirstSpacing = TimeSpan.FromSeconds(20);
 
-    /// <summary>Returns the processes that have died in a row, with one more. A long run starts the row again.</summary>
+    /// <summary>Returns the processes that have died in a row, with one more. A long run resets the count.</summary>
     /// <param name="runTime">From the start of the work to the expiry of its lease.</param>
     public static ImmutableList<Guid> AddDeath(ImmutableList<Guid> earlier, Guid holder, TimeSpan runTime) =>
         runTime < MaxSpacing ? [.. earlier.TakeLast(MaxDeaths - 1), holder] : [holder];

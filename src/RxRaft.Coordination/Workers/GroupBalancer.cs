@@ -57,7 +57,7 @@ internal static class GroupBalancer
         foreach (var id in group.Newcomers) group.SpreadTo(id);
     }
 
-    /// <summary>Takes from a member all that it should have.</summary>
+    /// <summary>Takes away a member's share, and sends home the partitions that were passed to it.</summary>
     private static void Evict(this GroupEditor group, Guid id, Revocation reason)
     {
         var member = group.State.Members[id];
@@ -65,12 +65,16 @@ internal static class GroupBalancer
         foreach (var number in member.Guests) group.ReturnHome(number, reason);
     }
 
-    /// <remarks>The share of a lost member moves last. Otherwise each start in a crash loop would take the same partitions.</remarks>
+    /// <remarks>
+    /// A random half of a lost member's share moves last. Otherwise each start in a crash loop would take the same partitions, and healthy
+    /// ones would never get away from one that kills its owners.
+    /// </remarks>
     private static void Place(this GroupEditor group, int number, Guid home)
     {
         var order = group.State.LastOrder + 1;
         group.State = group.State with { LastOrder = order };
-        group.SetHome(number, home, group.HasLostMember ? -order : order, Revocation.Balance);
+        var movesLast = group.HasLostMember && Randomness.Mix((ulong)order) % 2 == 0;
+        group.SetHome(number, home, movesLast ? -order : order, Revocation.Balance);
     }
 
     /// <summary>Returns the best member with the fewest partitions. Of equal ones, that whose process has the least other work.</summary>

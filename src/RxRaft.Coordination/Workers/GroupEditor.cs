@@ -49,7 +49,7 @@ internal sealed class GroupEditor(WorkerEditor table, string name, GroupState st
         table.OnMemberChanged(new(name, id), before, after);
     }
 
-    /// <summary>Changes a partition so that it may need another owner. That changes in <see cref="Reconcile"/>.</summary>
+    /// <summary>Changes a partition so that it may need another owner, which it gets in <see cref="Reconcile"/>.</summary>
     public void Move(int number, PartitionRecord record, Revocation reason)
     {
         SetRecord(number, record);
@@ -83,7 +83,7 @@ internal sealed class GroupEditor(WorkerEditor table, string name, GroupState st
         IEnumerable<OwnerDeath> GetDeaths(PartitionRecord record) => record.Deaths.Select(holder => new OwnerDeath(holder, number));
     }
 
-    /// <summary>Gives an owner an assignment with the history of its partition, and tells that.</summary>
+    /// <summary>Gives an owner an assignment with the history of its partition, and notifies the owner.</summary>
     public void SetAssignment(int number, Guid owner, Assignment assignment)
     {
         var record = State.Records[number];
@@ -98,7 +98,7 @@ internal sealed class GroupEditor(WorkerEditor table, string name, GroupState st
         table.Notify(State.Members[owner].Holder);
     }
 
-    /// <summary>Changes the assignment of a partition that has an owner, and tells that.</summary>
+    /// <summary>Changes the assignment of a partition that has an owner, and notifies the owner.</summary>
     public void UpdateAssignment(int number, Func<Assignment, Assignment> change)
     {
         var record = State.Records[number];

@@ -8,6 +8,9 @@ internal static class PartitionFailover
 {
     private static readonly TimeSpan FirstStay = TimeSpan.FromMinutes(1), LongestStay = TimeSpan.FromMinutes(15);
 
+    /// <summary>A check that has passed for this long beside the work starts a new count. Separate outages must not add up.</summary>
+    private static readonly TimeSpan HealthyRun = TimeSpan.FromMinutes(1);
+
     /// <summary>Records what the owner of a partition says about its work.</summary>
     public static void Record(this GroupEditor group, PartitionReport report)
     {
@@ -27,7 +30,8 @@ internal static class PartitionFailover
     /// <summary>Counts a health check that takes work from its owner as a failure. So endless moves raise the alarm.</summary>
     public static void RecordFailedCheck(this GroupEditor group, int number, string check)
     {
-        var count = (group.State.Records[number].Failure?.Count ?? 0) + 1;
+        var record = group.State.Records[number];
+        var count = group.Now - record.RunsFrom < HealthyRun ? (record.Failure?.Count ?? 0) + 1 : 1;
         group.SetFailure(number, count, $"the health check '{check}'", backoff: TimeSpan.Zero);
     }
 
@@ -84,13 +88,11 @@ internal static class PartitionFailover
         JobTable.LoseOwner(group.Table, group.Name, hasDied);
         var record = group.State.Records[number];
         var runTime = group.Now - record.RunsFrom;
-        if (!record.Assignment!.IsOffer && runTime >= TimeSpan.Zero && !group.IsJob)
-        {
-            var deaths = hasDied ? CrashLoop.AddDeath(record.Deaths, group.State.Members[record.Owner!.Value].Holder, runTime) : [];
-            var backoff = CrashLoop.GetBackoff(deaths.Count, runTime);
-            group.SetRecord(number, record with { Deaths = deaths, HeldUntil = backoff > TimeSpan.Zero ? group.Now + backoff : null });
-        }
-
+        var hasStarted = !record.Assignment!.IsOffer && runTime >= TimeSpan.Zero && !group.IsJob;
+        if (hasStarted && hasDied)
+            group.RecordDeath(number, record, runTime);
+        else if (hasStarted && !record.Deaths.IsEmpty && runTime >= record.DiedAfter)
+            group.SetRecord(number, record with { Deaths = [], DiedAfter = default });
         group.Release(number);
     }
 
@@ -106,6 +108,19 @@ internal static class PartitionFailover
             group.SetRecord(number, record with { Deaths = record.Deaths.Remove(holder) });
             group.EndHold(number);
         }
+    }
+
+    private static void RecordDeath(this GroupEditor group, int number, PartitionRecord record, TimeSpan runTime)
+    {
+        var holder = group.State.Members[record.Owner!.Value].Holder;
+        var deaths = CrashLoop.AddDeath(record.Deaths, holder, runTime);
+        var backoff = CrashLoop.GetBackoff(deaths.Count, runTime);
+        group.SetRecord(number, record with
+        {
+            Deaths = deaths,
+            DiedAfter = Durations.Min(runTime - group.Table.State.Processes[holder].Lifetime, CrashLoop.MaxSpacing),
+            HeldUntil = backoff > TimeSpan.Zero ? group.Now + backoff : null,
+        });
     }
 
     private static void EndHold(this GroupEditor group, int number) =>

@@ -36,6 +36,10 @@ internal sealed record PartitionRecord(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasOneTry { get; init; }
 
+    /// <summary>How long its work ran before the latest death. An owner that hands it over sooner does not prove it harmless.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public TimeSpan DiedAfter { get; init; }
+
     /// <summary>Until then it gets no owner, because of its deaths; otherwise null.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public TimeSpan? HeldUntil { get; init; }

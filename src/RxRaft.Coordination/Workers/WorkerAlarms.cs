@@ -22,7 +22,7 @@ public static class WorkerAlarms
     public static readonly AlarmKind JobOverdue = new(nameof(JobOverdue));
 
     /// <summary>
-    /// The named job keeps failing. It has lost an occurrence because of <c>MaxAttempts</c> or <c>StartingDeadline</c>. Or at least
+    /// The named job has lost an occurrence because of <c>MaxAttempts</c> or <c>StartingDeadline</c>. Or at least
     /// three attempts have thrown or timed out, over at least 30 s. Or three of its processes in a row have died.
     /// </summary>
     /// <remarks>

@@ -233,8 +233,14 @@ internal sealed record WorkerSchedule : IReducer<WorkerSchedule, WorkerInput, Wo
         var needsReport = member.Assignments.GetValueOrDefault(number) is { } assignment
             && (assignment.Revocation is not null || assignment.IsOffer || assignment.Token != assignment.FirstToken
                 || member.Works.Values.Any(work => work.Find(number).IsStuck));
-        return (needsReport ? this with { Unsent = Unsent.Add(member.Key.Id, number) } : this)
+        var adjusted = (needsReport ? this with { Unsent = Unsent.Add(member.Key.Id, number) } : this)
             .ForEach(member.Works.Keys, (one, work) => one.Adjust(new(member.Key.Id, work, number), now));
+
+        // Work in its backoff has no run whose end would be logged.
+        return member.Assignments.GetValueOrDefault(number) is { Revocation: Revocation.Failure }
+            ? adjusted.With(new WorkerEffect.Log(
+                WorkerNotice.ShareWithheld, member.Key.Group, $"partition {number} moves to the next process, after failing here"))
+            : adjusted;
     }
 
     /// <summary>Tells a supervisor whether its work should run.</summary>

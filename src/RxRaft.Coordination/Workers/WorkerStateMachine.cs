@@ -143,7 +143,8 @@ internal sealed class WorkerStateMachine(WorkerLimits limits)
             return new("Its lease has ended, an operator has revoked it, or a backup was restored: it joins when that lease has expired");
 
         if (earlier is not null && earlier.Lease != lease) ReplaceLease(table, earlier);
-        var process = table.State.Processes.GetValueOrDefault(holder) ?? new(lease, report.Sequence, report.Node);
+        var process = table.State.Processes.GetValueOrDefault(holder)
+            ?? new(lease, report.Sequence, report.Node, table.Leases.Entries[lease].Lifetime);
         table.SetProcess(holder, process with { Lease = lease, Sequence = report.Sequence, Node = report.Node });
         foreach (var partition in report.Partitions)
             if (IsOwner(table, holder, partition)) table.Edit(partition.Group).Record(partition);

@@ -45,7 +45,8 @@ internal sealed record WorkerTable
 /// <summary>A process that has joined groups.</summary>
 /// <param name="Sequence">That of its latest report.</param>
 /// <param name="Node">The id of the node in the process; 0 in a client.</param>
-internal sealed record ProcessState(LeaseId Lease, long Sequence, ulong Node)
+/// <param name="Lifetime">That of its leases.</param>
+internal sealed record ProcessState(LeaseId Lease, long Sequence, ulong Node, TimeSpan Lifetime)
 {
     public ImmutableSortedSet<MemberKey> Members { get; init; } = [];
 

@@ -56,8 +56,9 @@ internal static class SettingsCommands
                 using var client = input.Connect();
                 var request = new { Set = writes, If = conditions, Replace = sections };
                 var stored = await client.ChangeAsync<Stored>(HttpMethod.Patch, "settings", request, cancellationToken);
-                if (!input.GetValue(force)) await UndoIfRejectedAsync(client, stored.Revision, cancellationToken);
-                output.Print(new { Changed = keys }, $"Changed {string.Join(", ", keys)}.");
+                if (!input.GetValue(force)) await UndoIfRejectedAsync(client, "The change", stored.Revision, cancellationToken);
+                if (stored.Revision == 0) output.Print(new { Changed = Array.Empty<string>() }, "The cluster has these values already.");
+                else output.Print(new { Changed = keys }, $"Changed {string.Join(", ", keys)}.");
                 return ExitCode.Success;
             });
     }
@@ -94,7 +95,8 @@ internal static class SettingsCommands
                     ?? throw new ToolException(ExitCode.Refused, $"The history has no revision {wanted}: see rxraft settings history");
 
                 var stored = await UndoAsync(client, undone.Revision, cancellationToken);
-                if (!input.GetValue(force)) await UndoIfRejectedAsync(client, stored.Revision, cancellationToken);
+                var subject = $"The undo of revision {undone.Revision} ({string.Join(", ", undone.Changes.Select(change => change.Key))})";
+                if (!input.GetValue(force)) await UndoIfRejectedAsync(client, subject, stored.Revision, cancellationToken);
                 var lines = undone.Changes.Select(change => $"  {change.Key}: {Show(change.After)} -> {Show(change.Before)}");
                 output.Print(undone, [$"Undid revision {undone.Revision} by {undone.Author}:", .. lines]);
                 return ExitCode.Success;
@@ -108,14 +110,14 @@ internal static class SettingsCommands
         client.ChangeAsync<Stored>(HttpMethod.Put, $"settings/undo/{revision}", body: null, cancellationToken);
 
     /// <exception cref="ToolException">A process has not taken the change, or that is unknown.</exception>
-    private static async Task UndoIfRejectedAsync(ClusterClient client, long revision, CancellationToken cancellationToken)
+    private static async Task UndoIfRejectedAsync(ClusterClient client, string subject, long revision, CancellationToken cancellationToken)
     {
         if (revision == 0 || await WaitForRejectionAsync(client, revision, cancellationToken) is not { } rejection) return;
 
         var problem = Output.ToOneLine($"'{rejection.Key}' is invalid for {rejection.Options} at {rejection.Process}, whose log says why");
         if (!rejection.IsCausedByChange)
             throw new ToolException(ExitCode.Degraded,
-                $"The change is stored, but a process cannot take it before another problem is corrected: {problem}");
+                $"{subject} is stored, but a process cannot take it before another problem is corrected: {problem}");
 
         try
         {
@@ -128,7 +130,7 @@ internal static class SettingsCommands
         }
 
         throw new ToolException(ExitCode.Refused,
-            $"The change was undone, because a running process has rejected it: {problem}. Correct the value, or insist with --force");
+            $"{subject} was undone, because a running process has rejected it: {problem}. Correct the value, or insist with --force");
     }
 
     private static async Task<Rejection?> WaitForRejectionAsync(ClusterClient client, long revision, CancellationToken cancellationToken)

@@ -92,6 +92,16 @@ public sealed class SettingsRuleTests
     }
 
     [Fact]
+    public void Options_that_the_application_has_made_scoped_stay_so()
+    {
+        var services = new ServiceCollection().AddOptions().AddScoped(typeof(IOptions<>), typeof(OptionsManager<>));
+
+        using var changed = services.AddRaftClient(_ => { }).AddSettings().Services.BuildServiceProvider();
+
+        Assert.IsType<OptionsManager<Pair>>(changed.GetService<IOptions<Pair>>());
+    }
+
+    [Fact]
     public void First_node_of_a_rolling_upgrade_starts_without_the_others()
     {
         using var test = new PartCluster(services => services.AddRaft(_ => { }));

@@ -84,6 +84,22 @@ public sealed class ServiceHealthTests : IDisposable
     }
 
     [Fact]
+    public void Short_outages_of_a_shared_health_check_do_not_add_up_to_an_alarm()
+    {
+        reportsProgress = false;
+        foreach (var name in "abc") Add($"{name}", raft => raft.AddSingletonService<Poller>("orders", NameHealthCheck));
+        for (var outage = 0; outage < 3; outage++)
+        {
+            cutOff.UnionWith(["a", "b", "c"]);
+            fleet.Advance(12);
+            cutOff.Clear();
+            fleet.Advance(70);
+
+            Assert.Equal("", fleet.Alarm);
+        }
+    }
+
+    [Fact]
     public void Job_is_not_slowed_down_by_owners_that_were_only_cut_off()
     {
         var replicas = "ab".ToDictionary(name => $"{name}", name => Add($"{name}", raft => raft.AddJob<Poller>("orders", "0 * * * * *")));

@@ -199,6 +199,24 @@ public sealed class WorkerStateMachineTests
         Assert.Equal(1, CountMinutesAway());
     }
 
+    [Theory]
+    [InlineData(19, 1), InlineData(20, 0)]
+    public void Handover_resets_the_deaths_only_after_a_run_as_long_as_the_fatal_one(int seconds, int deaths)
+    {
+        partitions = 1;
+        Join(1);
+        Join(2);
+        Wait(seconds: 20 + 1);
+        Kill(1);
+        ReportOn(0, accepted => accepted);
+        Wait(seconds);
+
+        Report(2, CreateMember(2) with { HasWork = false });
+        ReleaseAll();
+
+        Assert.Equal(deaths, Group.Records[0].Deaths.Count);
+    }
+
     [Fact]
     public void New_home_resets_the_stay()
     {

@@ -25,7 +25,8 @@ internal sealed class CrashBackoffs(Site site)
 
     /// <param name="name">Such as <c>group:indexers</c>.</param>
     /// <param name="instance">Such as <c>partition 3</c>; empty for a job or a singleton service.</param>
-    public bool MayWait(string name, string instance = "") => owners.GetValueOrDefault(new(name, instance)) is { } row && MayWait(row);
+    public bool MayWait(string name, string instance = "") =>
+        owners.GetValueOrDefault(new(name, instance)) is { } streak && MayWait(streak);
 
     /// <summary>Returns the time from which a limit counts that may depend on any work: its start, or the end of a later wait.</summary>
     public TimeSpan Postpone(TimeSpan start) => Durations.Min(Durations.Max(start, lastWait), start + MaxSpacing);
@@ -35,9 +36,9 @@ internal sealed class CrashBackoffs(Site site)
         if (work.IsHeldByProcess || !(work.Id!.LeaseLifetime > TimeSpan.Zero)) return;
 
         var id = work.Id with { LeaseLifetime = null };
-        var row = owners[id] = owners.GetValueOrDefault(id) ?? [];
-        row.RemoveAll(owner => owner.Process == work.Process);
-        row.Add(new(work.Process, StartedAt: clock) { ReachableSince = clock });
+        var streak = owners[id] = owners.GetValueOrDefault(id) ?? [];
+        streak.RemoveAll(owner => owner.Process == work.Process);
+        streak.Add(new(work.Process, StartedAt: clock) { ReachableSince = clock });
     }
 
     public void Tick()
@@ -45,20 +46,20 @@ internal sealed class CrashBackoffs(Site site)
         var hasLeader = site.Leader is { IsPaused: false } && !site.HasSharedFault;
         if (hasLeader) clock += site.Cluster.Now - lastTick;
         lastTick = site.Cluster.Now;
-        foreach (var row in owners.Values)
+        foreach (var streak in owners.Values)
         {
-            foreach (var owner in row.Where(owner => !hasLeader || !IsReachable(owner))) owner.ReachableSince = clock;
+            foreach (var owner in streak.Where(owner => !hasLeader || !IsReachable(owner))) owner.ReachableSince = clock;
 
-            // A long run ends the row of deaths, and a process that has returned was no death.
-            var latest = row[^1];
+            // A long run resets the count of deaths, and a process that has returned does not count.
+            var latest = streak[^1];
             var hasLongRun = clock - latest.ReachableSince > MaxSpacing;
-            row.RemoveAll(owner => owner != latest && (hasLongRun || HasSurvived(owner)));
-            if (MayWait(row)) lastWait = site.Cluster.Now;
+            streak.RemoveAll(owner => owner != latest && (hasLongRun || HasSurvived(owner)));
+            if (MayWait(streak)) lastWait = site.Cluster.Now;
         }
     }
 
-    private bool MayWait(List<Owner> row) => row.Count >= MinDeaths && !IsReachable(row[^1])
-        && clock - row[^1].StartedAt < Durations.Min(FirstSpacing * (1 << Math.Min(row.Count - MinDeaths, 10)), MaxSpacing);
+    private bool MayWait(List<Owner> streak) => streak.Count >= MinDeaths && !IsReachable(streak[^1])
+        && clock - streak[^1].StartedAt < Durations.Min(FirstSpacing * (1 << Math.Min(streak.Count - MinDeaths, 10)), MaxSpacing);
 
     private bool IsReachable(Owner owner) => !owner.Process.HasEnded && site.Find(owner.Process.Name).IsHealthy;
 

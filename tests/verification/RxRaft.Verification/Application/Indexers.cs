@@ -79,7 +79,7 @@ internal sealed class Indexers
                 Shop.RecoveryLimit + LongestStay + Store.ProgressDelay)
             .Eventually("healthy work has equal shares", () => HasFaults() || Store.WasEverFaulty || Unserved.Any() || IsBalanced,
                 Shop.RecoveryLimit)
-            .HoldsOrIsReported($"{kind} that do not run are reported", () => Unserved.All(Store.HangsUnnoticed) || !members.Any(), Group)
+            .HoldsOrIsReported($"{kind} that do not run are reported", () => !NeedsReport() || !members.Any(), Group)
             .Eventually("PartitionsUnserved ends with its cause", () => !HasNeedlessAlarm(), Shop.RecoveryLimit + Store.ProgressDelay);
         shop.ExpectSteady("partitions stay served", () => !Neglected.Any(), forSeconds: 8, withinSeconds: 120);
         shop.ExpectPromptly("partitions pass on", () => !Late.Any() || shop.MayDelayLeases() || !HasHealthyMember(), seconds: 18);
@@ -98,7 +98,9 @@ internal sealed class Indexers
 
     private bool HasHealthyMember() => members.Any(job => job.Process.IsHealthy);
 
-    private bool IsAlarmDue() => HasHealthyMember() && Unserved.Any(partition => !Store.HangsUnnoticed(partition));
+    private bool IsAlarmDue() => HasHealthyMember() && NeedsReport();
+
+    private bool NeedsReport() => !Unserved.All(Store.HangsUnnoticed) && !HasCrashLoop();
 
     private bool HasNeedlessAlarm() => !Unserved.Any() && !Overdue.Any() && shop.Swarm.Processes
         .Any(node => node.IsHealthy && node.Alarms.Any(alarm => alarm.Kind == WorkerAlarms.PartitionsUnserved));

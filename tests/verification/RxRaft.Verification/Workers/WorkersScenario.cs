@@ -110,7 +110,7 @@ internal sealed class WorkersScenario(ServiceNode[] voters, ServiceNode[] client
         var since = store.Now;
         healthy = [.. Nodes.Where(process => process != victim)];
         Expect(await victim.SendAsync("/unhealthy?value=true", body: ""), 200, "true");
-        await WaitForBalanceAsync();
+        await WaitUntilAsync("the others work on all partitions", () => GetShares().Sum() == Partitions);
         PrintEvidence("store", $"{DescribeShares()} after {(store.Now - since).TotalSeconds:0.0} s");
 
         Expect(await victim.SendAsync("/unhealthy?value=false", body: ""), 200, "false");
