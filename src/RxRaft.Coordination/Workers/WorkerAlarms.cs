@@ -10,7 +10,7 @@ public static class WorkerAlarms
     /// <remarks>
     /// Start a worker, or remove the cause that the logs of the workers name. If work hangs, restart the named process, or end its lease
     /// with <c>rxraft revoke</c>. Failing work counts as served again when it reports progress, or, if it never does, when a run has
-    /// lasted 3 minutes. A group whose last member has died is forgotten after an hour.
+    /// lasted 3 minutes. Stop a process that is in a crash loop. A group whose last member has died is forgotten after an hour.
     /// </remarks>
     public static readonly AlarmKind PartitionsUnserved = new(nameof(PartitionsUnserved));
 

@@ -1,3 +1,5 @@
+using RxRaft.Hosting;
+
 namespace RxRaft.Testing;
 
 /// <summary>The faults of machines and the procedures of operators that a <see cref="Swarm"/> has built in.</summary>
@@ -27,8 +29,12 @@ public static class Faults
     public static Fault Hiccup { get; } = new("hiccup", MachineFaults.InterruptLeader);
 
     /// <summary>A process dies 1 to 4 s after each start.</summary>
-    public static Fault CrashLoop { get; } =
-        new("crash loop", MachineFaults.KillAfterEachStart) { Targets = _ => true, CanLast = true, Alarms = Unreachable };
+    public static Fault CrashLoop { get; } = new("crash loop", MachineFaults.KillAfterEachStart)
+    {
+        Targets = _ => true,
+        CanLast = true,
+        Alarms = [.. Unreachable, WorkerAlarms.PartitionsUnserved],
+    };
 
     /// <summary>All nodes lose power.</summary>
     public static Fault Outage { get; } = new("outage of all nodes", MachineFaults.CrashAllNodes) { Weight = 2 };
