@@ -324,7 +324,9 @@ public class RaftNode : IAsyncDisposable
 
     /// <summary>Runs work that reports its progress while this node is the leader, by the rules of the other overload.</summary>
     /// <param name="work">Gets the fencing token, the context for its reports, and a cancellation token.</param>
-    /// <param name="progressTimeout">A run that reports nothing for this time is cancelled, and counts as failed. 1 s to 30 days.</param>
+    /// <param name="progressTimeout">
+    /// A run that reports nothing for this time is cancelled, and counts as failed, even if it has returned. 1 s to 30 days.
+    /// </param>
     /// <param name="cancellationToken">Cancels the current run and prevents further ones.</param>
     /// <exception cref="ArgumentException">The work is null, or the timeout is out of range.</exception>
     public Task RunWhileLeaderAsync(

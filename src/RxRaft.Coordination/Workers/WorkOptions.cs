@@ -8,7 +8,10 @@ public class WorkOptions
     /// Default: no limit.
     /// </summary>
     /// <exception cref="ArgumentOutOfRangeException">The value is out of range.</exception>
-    /// <remarks>Choose several times the longest round of the work. This is like the heartbeat timeout of Temporal's activities.</remarks>
+    /// <remarks>
+    /// Choose several times the longest round of the work. This is like the heartbeat timeout of Temporal's activities. Except in a job,
+    /// the timeout continues after the work has returned, so such work fails and starts again.
+    /// </remarks>
     public TimeSpan? ProgressTimeout { get; set => field = WorkContext.CheckTimeout(value, nameof(ProgressTimeout)); }
 
     /// <summary>The name of a health check of this process. While that is unhealthy, the work runs elsewhere. Default: none.</summary>

@@ -49,8 +49,8 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
     /// <param name="work">
     /// Starts on a thread of RxRaft, for all partitions concurrently. Its token is cancelled when the partition has to move, and when the
     /// lease is lost. In that case the cluster cannot wait: the work has 5 % of the lifetime to return, and after that or after a pause of
-    /// the process, only the fencing token protects. Work that returns by itself keeps its partition, and is not started again for it.
-    /// A progress timeout or an unhealthy health check cancels the token too.
+    /// the process, only the fencing token protects. Work that returns by itself keeps its partition, and is not started again for it,
+    /// unless it has a progress timeout. That timeout or an unhealthy health check cancels the token too.
     /// </param>
     /// <param name="cancellationToken">Cancels all runs, and prevents further ones.</param>
     /// <returns>
@@ -84,7 +84,7 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
             var ended = new TaskCompletionSource();
             var added = Add(new(
                 (partition, _, context, stop) =>
-                    services.RunAsync(GetId(partition), options, context, () => work(partition, context, stop)),
+                    services.RunContinuousAsync(GetId(partition), options, context, () => work(partition, context, stop), stop),
                 failure => ended.SetFromTask(failure is null ? Task.CompletedTask : Task.FromException(failure)),
                 ReportsProgress: options.ProgressTimeout is not null));
             using var cancellation = cancellationToken.Register(added.Dispose);
@@ -120,7 +120,8 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
             };
 
             Task RunAsync(OwnedPartition partition, Func<bool> isHeld, WorkContext context, CancellationToken stop) =>
-                services.RunAsync(GetId(partition), options, context, () => forwarder.Run(() => work(partition), context, isHeld, stop));
+                services.RunContinuousAsync(
+                    GetId(partition), options, context, () => forwarder.Run(() => work(partition), context, isHeld, stop), stop);
         }));
     }
 

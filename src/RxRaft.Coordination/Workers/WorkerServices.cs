@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using System.Reactive.Concurrency;
+using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.Logging;
 
@@ -32,7 +33,15 @@ internal sealed record WorkerServices(
     public async Task RunAsync(WorkId work, WorkOptions options, WorkContext context, Func<Task> run)
     {
         using var deadline = context.RequireProgress(options.ProgressTimeout, Scheduler);
-        await Work.RunAsync(work with { LeaseLifetime = Leases.Lifetime }, run).ContinueInline();
+        await TrackAsync(work, run).ContinueInline();
+    }
+
+    /// <summary>Calls work that should last as long as its ownership. Its progress timeout continues after it has returned.</summary>
+    public async Task RunContinuousAsync(WorkId work, WorkOptions options, WorkContext context, Func<Task> run, CancellationToken stop)
+    {
+        using var deadline = context.RequireProgress(options.ProgressTimeout, Scheduler);
+        await TrackAsync(work, run).ContinueInline();
+        await context.KeepTimeoutAfterReturnAsync(stop).ContinueInline();
     }
 
     /// <param name="reason">Why the work starts in this process.</param>
@@ -48,6 +57,8 @@ internal sealed record WorkerServices(
             },
         };
     }
+
+    private Task TrackAsync(WorkId work, Func<Task> run) => Work.RunAsync(work with { LeaseLifetime = Leases.Lifetime }, run);
 
     private void CountFailure(string group)
     {

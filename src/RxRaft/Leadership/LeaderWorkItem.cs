@@ -125,6 +125,7 @@ internal sealed class LeaderWorkItem
         }
 
         await task.ContinueInline();
+        await context.KeepTimeoutAfterReturnAsync(stop).ContinueInline();
     }
 }
 

@@ -1,6 +1,7 @@
 using System.Reactive.Concurrency;
 using System.Reactive.Disposables;
 using System.Threading;
+using System.Threading.Tasks;
 
 namespace RxRaft;
 
@@ -11,6 +12,7 @@ public sealed class WorkContext
     private readonly Action<string, Exception>? abort;
     private Action? onFirstProgress;
     private volatile IStopwatch? clock;
+    private volatile bool hasReturned;
     private long lastProgressTicks;
 
     /// <summary>Creates a context that reports to nothing, for a unit test of your work.</summary>
@@ -62,7 +64,24 @@ public sealed class WorkContext
         {
             var remaining = new TimeSpan(Volatile.Read(ref lastProgressTicks)) + limit - started.Elapsed;
             if (remaining > TimeSpan.Zero) again(remaining);
-            else Abort("a progress timeout", new TimeoutException($"The work has not called {nameof(ReportProgress)} for {limit}"));
+            else Abort("a progress timeout", new TimeoutException(DescribeTimeout(limit)));
         });
     }
+
+    /// <summary>Keeps the run of work that has returned open until its cancellation, if it has a progress timeout.</summary>
+    /// <remarks>Otherwise a loop that ends by mistake would escape that timeout. Not for work that must complete, such as a job.</remarks>
+    internal async Task KeepTimeoutAfterReturnAsync(CancellationToken stop)
+    {
+        if (clock is null) return;
+
+        hasReturned = true;
+        var cancelled = new TaskCompletionSource();
+        stop.Register(cancelled.SetResult);
+        await cancelled.Task.ContinueInline();
+    }
+
+    private string DescribeTimeout(TimeSpan limit) => hasReturned
+        ? $"The work has returned, and has not called {nameof(ReportProgress)} for {limit}. With a progress timeout it must run until "
+            + $"its token is cancelled: check whether it catches the {nameof(OperationCanceledException)} of another timeout"
+        : $"The work has not called {nameof(ReportProgress)} for {limit}";
 }

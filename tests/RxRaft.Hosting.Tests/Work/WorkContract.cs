@@ -61,6 +61,17 @@ public sealed class WhileLeaderTests : WorkContract
 
 public sealed class WhileOwnerTests : WorkContract
 {
+    [Fact]
+    public void Progress_timeout_continues_after_the_work_has_completed()
+    {
+        ProgressTimeout = TimeSpan.FromSeconds(20);
+        Start(_ => Task.CompletedTask);
+
+        Advance(22);
+
+        Assert.Equal(2, Starts.Count);
+    }
+
     protected override Task RunAsync(IServiceProvider services, CancellationToken end) =>
         Join(services).WhileOwner(_ => Observe(services)).ForEachAsync(_ => { }, end);
 }
@@ -101,6 +112,30 @@ public abstract class TaskContract : WorkContract
         Advance(20 + 1 + 20 + 2 + 20 + 4.5);
         Assert.Equal(4, Starts.Count);
         Assert.Contains("with a progress timeout", Alarms, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Progress_timeout_continues_after_the_work_has_returned()
+    {
+        ProgressTimeout = TimeSpan.FromSeconds(20);
+        Start(_ => Task.CompletedTask);
+
+        Advance(70);
+
+        Assert.Equal([0, 21, 43, 67], Starts.Select(start => Math.Round((start - Starts[0]).TotalSeconds)));
+        Assert.Contains("with a progress timeout", Alarms, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Host_does_not_wait_for_the_progress_timeout_of_work_that_has_returned()
+    {
+        ProgressTimeout = TimeSpan.FromSeconds(20);
+        Start(_ => Task.CompletedTask);
+
+        Cluster.Stop(Node);
+        Advance(1);
+
+        Assert.False(Cluster.IsRunning(Node));
     }
 
     protected Service CreateService(IServiceProvider services) =>

@@ -33,8 +33,8 @@ internal sealed class SingletonHost(IServiceProvider services, string group, Wor
             KeepsStopOrder = typeof(T).IsAssignableTo(typeof(IHostedService)),
         };
 
-        Task RunAsync(OwnedPartition _, Func<bool> isHeld, WorkContext context, CancellationToken stop) => workers.RunAsync(
-            new(group), options, context, () => scopes.RunAsync<T>(service => ExecuteAsync(service, isHeld, context, stop), context));
+        Task RunAsync(OwnedPartition _, Func<bool> isHeld, WorkContext context, CancellationToken stop) => workers.RunContinuousAsync(
+            new(group), options, context, () => scopes.RunAsync<T>(service => ExecuteAsync(service, isHeld, context, stop), context), stop);
 
         Task ExecuteAsync(T service, Func<bool> isHeld, WorkContext context, CancellationToken stop) => service is IHostedService hosted
             ? new HostedServiceRun(hosted, context, isHeld, stopTimeout, time).RunAsync(stop)
