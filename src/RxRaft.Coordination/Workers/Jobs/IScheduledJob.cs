@@ -10,7 +10,8 @@ public interface IScheduledJob
     /// <param name="run">The occurrence, and the fencing token for your store.</param>
     /// <param name="cancellationToken">
     /// Cancelled at the end of the <see cref="JobOptions.GracePeriod"/> when the host stops, when this process loses its lease or the job,
-    /// when an operator skips the occurrence, and by a progress timeout or a health check.
+    /// when an operator skips the occurrence, and by a progress timeout or a health check. Each attempt has its own token. That is also
+    /// cancelled when the attempt has failed, but no longer once it has completed: so await all that you start.
     /// </param>
     /// <returns>
     /// If it completes before the token is cancelled, the occurrence is done. If it throws, it is retried as the <see cref="JobOptions"/>

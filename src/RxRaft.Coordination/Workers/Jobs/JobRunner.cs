@@ -123,10 +123,14 @@ internal sealed class JobRunner(
         var (activity, clock) = (JobTelemetry.Begin(name, run), services.Scheduler.StartStopwatch());
         string? abortCause = null;
         Exception? thrown = null;
+
+        // An ownership can last for months, and its token would keep the callbacks of all attempts.
+        var cancellation = new CancellationTokenSource();       // never disposed, because the job may keep its token
+        var link = stop.Register(() => LostTokens.CancelAndIgnoreFailures(cancellation));
         try
         {
             // What an attempt reports only restarts its progress timeout: it may still fail at its last step.
-            await execute(run, new(run.FencingToken, onFirstProgress: null, Abort), stop).ConfigureAwait(false);
+            await execute(run, new(run.FencingToken, onFirstProgress: null, Abort), cancellation.Token).ConfigureAwait(false);
         }
         catch (Exception failure)
         {
@@ -140,6 +144,11 @@ internal sealed class JobRunner(
             : thrown is null ? AttemptOutcome.Completed
             : Volatile.Read(ref isClosed) ? AttemptOutcome.Interrupted
             : AttemptOutcome.Failed;
+
+        // The occurrence may be repeated, so what this attempt has left running must end.
+        if (outcome != AttemptOutcome.Completed) LostTokens.CancelAndIgnoreFailures(cancellation);
+        link.Unregister();
+
         var error = outcome == AttemptOutcome.Failed ? abortCause ?? thrown!.GetType().Name : "";
         var ended = new AttemptReport(run.FencingToken, outcome, clock.Elapsed, error);
         services.Jobs.End(name, activity, ended);

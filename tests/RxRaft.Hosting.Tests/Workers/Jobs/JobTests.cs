@@ -100,6 +100,48 @@ public sealed class JobTests : IDisposable
     }
 
     [Fact]
+    public void Run_that_swallows_its_progress_timeout_has_failed()
+    {
+        work = (_, time, stop) => Task.WhenAny(Task.Delay(Timeout.InfiniteTimeSpan, time, stop));
+        configure = job => (job.ProgressTimeout, job.MaxAttempts) = (TimeSpan.FromSeconds(5), 1);
+        AddReplicas("a");
+
+        Skip(hours: 3, seconds: 15);
+
+        Assert.Equal(("1 given up (no attempts left)", "a progress timeout"), (History, Status.History[0].Error));
+    }
+
+    [Fact]
+    public void Callbacks_of_a_completed_attempt_are_never_called()
+    {
+        var calls = 0;
+        work = (_, _, stop) => Task.FromResult(stop.Register(() => calls++));
+        AddReplicas("a");
+        Skip(hours: 3, seconds: 5);
+
+        Cluster.Stop(Owner);
+        fleet.Advance(5);
+
+        Assert.Equal(("1 completed", 0), (History, calls));
+    }
+
+    [Fact]
+    public void Failure_cancels_only_the_token_of_its_own_attempt()
+    {
+        List<CancellationToken> tokens = [];
+        work = (_, time, stop) =>
+        {
+            tokens.Add(stop);
+            return tokens.Count == 1 ? throw new FormatException() : Task.Delay(Timeout.InfiniteTimeSpan, time, stop);
+        };
+        AddReplicas("a");
+
+        Skip(hours: 3, seconds: 20);
+
+        Assert.Equal([true, false], tokens.Select(token => token.IsCancellationRequested));
+    }
+
+    [Fact]
     public void Run_that_completes_in_an_outage_of_the_cluster_is_not_repeated()
     {
         AddReplicas("a");
