@@ -100,10 +100,15 @@ public static class RaftWorkersExtensions
 
         public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
+        /// <remarks>Running jobs finish in this phase, because they may need any hosted service, and those stop in the next one.</remarks>
         public Task StoppingAsync(CancellationToken cancellationToken)
         {
+            var jobs = workers.FinishWorkAsync(cancellationToken);
             _ = workers.LeaveAllAsync();
-            return Task.CompletedTask;
+            if (jobs.IsCompleted || workers.Services.Host is not { } node) return jobs;
+
+            // The host would call the node only after the jobs, with too little time left for the transfer of leadership.
+            return Task.WhenAll(jobs, node.StoppingAsync(cancellationToken));
         }
 
         public async Task StopAsync(CancellationToken cancellationToken) =>

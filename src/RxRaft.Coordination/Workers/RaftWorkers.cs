@@ -94,6 +94,10 @@ public sealed class RaftWorkers : IDisposable
     internal TimeSpan GetLongestStoppingTime() => Runner.State.Members.Values.SelectMany(member => member.Supervisors)
         .Select(one => one.Value.GetStoppingTime(services.Leases.Now)).DefaultIfEmpty().Max();
 
+    /// <summary>Begins the grace periods of all jobs together, and waits for them.</summary>
+    internal Task FinishWorkAsync(CancellationToken shutdownTimeout) =>
+        Task.WhenAll(Stop().Select(group => group.FinishWorkAsync(shutdownTimeout)));
+
     /// <summary>Leaves all groups, also those that are joined later.</summary>
     internal Task LeaveAllAsync() => Task.WhenAll(Stop().Select(group => group.LeaveForShutdownAsync()));
 

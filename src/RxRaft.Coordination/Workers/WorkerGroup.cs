@@ -16,7 +16,7 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
     private readonly RaftWorkers workers;
     private readonly WorkerServices services;
     private readonly WorkOptions options;
-    private Task? shutdown;
+    private Task? finishing, shutdown;
 
     internal WorkerGroup(RaftWorkers workers, string name, int partitions, GroupMember self, WorkOptions options)
     {
@@ -42,8 +42,9 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
     /// <summary>Emits when the member has left. Fails if its node has halted.</summary>
     internal IObservable<Unit> Left { get; }
 
-    /// <summary>Lets its work finish when the host stops. The member leaves when the task has completed.</summary>
-    internal Func<Task> FinishWork { get; set; } = () => Task.CompletedTask;
+    /// <summary>Lets its work finish when the host stops. Only then does the member leave, and do the hosted services stop.</summary>
+    /// <remarks>It gets the token of the host's shutdown timeout, and must not fail.</remarks>
+    internal Func<CancellationToken, Task> FinishWork { get; set; } = _ => Task.CompletedTask;
 
     /// <summary>Runs work on each partition while this member owns it. A partition moves only when its work has returned.</summary>
     /// <param name="work">
@@ -138,6 +139,9 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
     /// <summary>Begins to leave the group, as <see cref="DisposeAsync"/> does, but does not wait.</summary>
     public void Dispose() => workers.Runner.Leave(Self.Id);
 
+    /// <summary>Calls <see cref="FinishWork"/> once. Later calls share its task.</summary>
+    internal Task FinishWorkAsync(CancellationToken shutdownTimeout) => finishing ??= FinishWork(shutdownTimeout);
+
     /// <remarks>The host calls this several times, one call after the other.</remarks>
     internal Task LeaveForShutdownAsync()
     {
@@ -145,7 +149,7 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
 
         async Task LeaveAsync()
         {
-            await FinishWork().ContinueInline();
+            await FinishWorkAsync(CancellationToken.None).ContinueInline();
             await DisposeAsync().AsTask().ContinueInline();
         }
     }

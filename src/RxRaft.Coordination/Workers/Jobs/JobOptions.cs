@@ -31,7 +31,10 @@ public sealed class JobOptions : WorkOptions
     public TimeSpan? MaxDuration { get; set; }
 
     /// <summary>When the host stops, a running attempt has this long before its token is cancelled. 0 to 1 day. Default: 20 s.</summary>
-    /// <remarks>At most two thirds of the host's <c>ShutdownTimeout</c> are used, so that the rest of the shutdown has time too.</remarks>
+    /// <remarks>
+    /// The hosted services stop only afterwards. At most two thirds of the host's <c>ShutdownTimeout</c> are used, so that they have time
+    /// too. A lost lease cancels the token at once.
+    /// </remarks>
     public TimeSpan GracePeriod { get; set; } = TimeSpan.FromSeconds(20);
 }
 

@@ -24,6 +24,9 @@ internal sealed class JobRunner(
     private DateTimeOffset hostStart;
     private bool isClosed;
 
+    /// <summary>Set before the hosted services stop. The token of the attempt is cancelled on another thread, and may be later.</summary>
+    private volatile bool isGracePeriodOver;
+
     /// <summary>Completes when the latest attempt has returned.</summary>
     private Task attempt = Task.CompletedTask;
 
@@ -42,14 +45,16 @@ internal sealed class JobRunner(
     }
 
     /// <summary>Starts no further attempts, and waits for a running one. Never fails.</summary>
-    public async Task CloseAsync(TimeSpan gracePeriod)
+    /// <param name="shutdownTimeout">Ends the grace period early.</param>
+    public async Task CloseAsync(TimeSpan gracePeriod, CancellationToken shutdownTimeout)
     {
         Task running;
         lock (gate) (isClosed, running) = (true, attempt);
         if (running.IsCompleted) return;
 
         services.Logger.JobDelaysShutdown(name, gracePeriod);
-        await running.WaitAsync(gracePeriod, process.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await running.WaitAsync(gracePeriod, process.Time, shutdownTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        isGracePeriodOver = true;
     }
 
     public async Task RunAsync(OwnedPartition partition, WorkContext context, CancellationToken stop)
@@ -140,7 +145,7 @@ internal sealed class JobRunner(
         // A loop that tests its token returns without an exception, and leaves work undone. A shutdown can cause any exception.
         var outcome = run.IsMarkedCompleted ? AttemptOutcome.Completed
             : abortCause is not null ? AttemptOutcome.Failed
-            : stop.IsCancellationRequested ? AttemptOutcome.Interrupted
+            : stop.IsCancellationRequested || isGracePeriodOver ? AttemptOutcome.Interrupted
             : thrown is null ? AttemptOutcome.Completed
             : Volatile.Read(ref isClosed) ? AttemptOutcome.Interrupted
             : AttemptOutcome.Failed;

@@ -20,7 +20,7 @@ internal sealed class SingletonHost(IServiceProvider services, string group, Wor
     private bool KeepsStopOrder { get; init; }
 
     /// <inheritdoc cref="WorkerGroup.FinishWork"/>
-    private Func<Task> FinishWork { get; init; } = () => Task.CompletedTask;
+    private Func<CancellationToken, Task> FinishWork { get; init; } = _ => Task.CompletedTask;
 
     public static SingletonHost ForService<T>(IServiceProvider services, string group, WorkOptions options) where T : class
     {
@@ -61,7 +61,7 @@ internal sealed class SingletonHost(IServiceProvider services, string group, Wor
         return new(services, group, options, new(RunAsync, OnEnded: _ => { }, ReportsProgress: true))
         {
             OnStarted = runner.Open,
-            FinishWork = () => runner.CloseAsync(gracePeriod),
+            FinishWork = shutdownTimeout => runner.CloseAsync(gracePeriod, shutdownTimeout),
         };
 
         Task RunAsync(OwnedPartition owned, Func<bool> isHeld, WorkContext context, CancellationToken stop) =>
