@@ -101,6 +101,9 @@ internal sealed record Supervisor(bool ReportsProgress = false) : IReducer<Super
         {
             WorkPhase.Running => Cancel(now),
             WorkPhase.Stopping => this,
+
+            // Work that has returned may have left a timer or a task running, which watches its token.
+            WorkPhase.Idle when Token.IsSome && Token.IsSameAs(FinishedToken) => new Next(this, SupervisorEffect.Cancel),
             WorkPhase.Idle or WorkPhase.BackingOff => ToIdle(),
             _ => throw Unreachable.Case(Phase),
         };
@@ -205,5 +208,6 @@ internal enum SupervisorEffect
     /// <summary>Starts a run with <see cref="Supervisor.Token"/>. Its end must come back as an input.</summary>
     Start,
 
+    /// <summary>Cancels the token of the latest run, which may have returned already.</summary>
     Cancel,
 }

@@ -21,7 +21,8 @@ internal sealed class WorkRun(Supervisor supervisor, Func<WorkContext, Cancellat
 
     private bool IsStopping => !isHeld() || stopReason is not null;
 
-    /// <summary>Returns what the supervisor must learn of the run, up to its end. Subscribe once: that starts the run.</summary>
+    /// <summary>Returns what the supervisor must learn of the run. Subscribe once: that starts the run.</summary>
+    /// <returns>Completes when the run has ended, and nothing is left to cancel.</returns>
     /// <param name="start">Chooses the thread for the work.</param>
     public IObservable<SupervisorInput> Start(Action<Action> start) => new Starter(this, start);
 
@@ -55,14 +56,27 @@ internal sealed class WorkRun(Supervisor supervisor, Func<WorkContext, Cancellat
         inputs.OnNext(new SupervisorInput.Aborted(error));
     }
 
-    private async Task RunAsync() => End(await GetOutcomeAsync().ContinueInline());
+    private async Task RunAsync()
+    {
+        var outcome = await GetOutcomeAsync().ContinueInline();
+        inputs.OnNext(outcome);
+
+        // What the work has left running must end: after a return with the ownership, and otherwise before the restart.
+        stop.Token.Register(inputs.OnCompleted);
+        if (outcome is not SupervisorInput.Returned) LostTokens.CancelAndIgnoreFailures(stop);
+    }
+
+    private void ReportProgress()
+    {
+        if (stopReason is null) inputs.OnNext(new SupervisorInput.Progressed());
+    }
 
     private async Task<SupervisorInput> GetOutcomeAsync()
     {
         // The start may have waited in a queue, or through a pause of the process.
         if (IsStopping) return new SupervisorInput.Interrupted();
 
-        var context = new WorkContext((long)supervisor.Token, () => inputs.OnNext(new SupervisorInput.Progressed()), Abort);
+        var context = new WorkContext((long)supervisor.Token, ReportProgress, Abort);
         log.Started(context.FencingToken, supervisor.FailureCount);
         try
         {

@@ -117,7 +117,16 @@ public sealed class SupervisorTests
         run.Given(new Returned(), new Withdrawn());
 
         Assert.Empty(run.When(new Granted(1)));
-        Assert.Equal([Start], run.When(new Granted(2)));
+        Assert.Equal([Cancel, Start], run.When(new Granted(2)));
+    }
+
+    [Fact]
+    public void Work_that_has_returned_is_cancelled_with_its_lease_and_is_not_awaited()
+    {
+        run.Given(new Returned());
+
+        Assert.Equal([Cancel], run.When(new Withdrawn()));
+        Assert.IsType<WorkPhase.Idle>(run.State.Phase);
     }
 
     [Fact]

@@ -98,6 +98,28 @@ public abstract class TaskContract : WorkContract
     }
 
     [Fact]
+    public void Failure_cancels_only_the_token_of_its_own_run()
+    {
+        Start(_ => Starts.Count == 1 ? throw new FormatException() : null);
+
+        Advance(2);
+
+        Assert.Equal([true, false], Tokens.Select(token => token.IsCancellationRequested));
+    }
+
+    [Fact]
+    public void Token_of_a_run_that_has_returned_is_cancelled_with_the_lease()
+    {
+        Start(_ => Task.CompletedTask);
+        Advance(1);
+        Assert.False(Tokens[0].IsCancellationRequested);
+
+        LoseAndRegainLease();
+
+        Assert.True(Tokens[0].IsCancellationRequested);
+    }
+
+    [Fact]
     public void Progress_timeout_restarts_only_work_that_has_stopped_reporting()
     {
         ProgressTimeout = TimeSpan.FromSeconds(20);
@@ -164,6 +186,9 @@ public abstract class WorkContract : IDisposable
 
     /// <summary>The times of the starts.</summary>
     protected List<TimeSpan> Starts { get; } = [];
+
+    /// <summary>The cancellation token of each run.</summary>
+    protected List<CancellationToken> Tokens { get; } = [];
 
     protected string Alarms => string.Concat(Cluster[Node].Status.Alarms.Select(alarm => alarm.Message));
 
@@ -299,6 +324,7 @@ public abstract class WorkContract : IDisposable
         reportProgress = report;
         var time = services.GetRequiredService<TimeProvider>();
         Starts.Add(Cluster.Now);
+        Tokens.Add(stop);
         running++;
         try
         {
