@@ -51,16 +51,27 @@ public sealed class Fence
     public IsolationLevel IsolationLevel { get; init; } = IsolationLevel.Unspecified;
 
     /// <summary>Stores the token, so that no earlier holder can write any more. Call this before the first read.</summary>
-    /// <remarks>Waits for a write that is in progress. A repeated claim does no harm.</remarks>
+    /// <remarks>Waits for a write that is in progress. A failed claim may still be stored. A repeated claim does no harm.</remarks>
+    /// <exception cref="CommitOutcomeUnknownException">No synchronous standby has confirmed the claim.</exception>
     /// <exception cref="FencedException">A holder with a higher token has claimed the fence.</exception>
     /// <exception cref="InvalidOperationException">The table is missing, or the context is in a transaction.</exception>
-    /// <exception cref="NotSupportedException">The database is neither PostgreSQL nor SQLite.</exception>
+    /// <exception cref="NotSupportedException">The database is neither PostgreSQL nor SQLite, or its connection is wrapped.</exception>
     public async Task ClaimAsync(DbContext db, CancellationToken cancellationToken = default)
     {
         var table = GetTable(db);
-        var isHolder = await db.Database.CreateExecutionStrategy()
-            .ExecuteAsync(stop => table.TryRaiseAsync(Name, Token, stop), cancellationToken).ConfigureAwait(false);
-        if (!isHolder) throw CreateFencedError();
+        await db.Database.CreateExecutionStrategy().ExecuteAsync(async stop =>
+        {
+            using var replication = table.IsPostgres ? new ReplicationWatch(db) : null;
+            var isHolder = await table.TryRaiseAsync(Name, Token, stop).ConfigureAwait(false);
+            if (!isHolder) throw CreateFencedError();
+            if (replication is not { IsUnconfirmed: true }) return;
+
+            // A caller that cancels can also end the wait for a healthy standby.
+            stop.ThrowIfCancellationRequested();
+            throw new CommitOutcomeUnknownException(
+                $"No synchronous standby has confirmed the claim of the fence '{Name}', so an earlier holder may write again after " +
+                "a failover. Check the standbys in pg_stat_replication, and claim again before you read.", null);
+        }, cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>Saves the changes of a context in one transaction, unless a holder with a higher token has claimed the fence.</summary>
@@ -71,13 +82,14 @@ public sealed class Fence
     /// </remarks>
     /// <exception cref="FencedException">A holder with a higher token has claimed the fence.</exception>
     /// <exception cref="CommitOutcomeUnknownException">
-    /// The write may be in the database. After other exceptions it is not, unless the work has committed the transaction itself.
+    /// The write may be in the database, and a failover may lose it. After other exceptions it is not in the database, unless the work
+    /// has committed the transaction itself.
     /// </exception>
     /// <exception cref="InvalidOperationException">
     /// The fence was not claimed, its table is missing, the context is in a transaction, an earlier write of the context has failed, or
     /// the connection was lost.
     /// </exception>
-    /// <exception cref="NotSupportedException">The database is neither PostgreSQL nor SQLite.</exception>
+    /// <exception cref="NotSupportedException">The database is neither PostgreSQL nor SQLite, or its connection is wrapped.</exception>
     public Task<int> SaveChangesAsync(DbContext db, CancellationToken cancellationToken = default) =>
         WriteAsync(db, stop => db.SaveChangesAsync(stop), cancellationToken);
 

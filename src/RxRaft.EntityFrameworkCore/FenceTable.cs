@@ -28,6 +28,7 @@ internal sealed class FenceTable
             "and add a migration.");
         var sql = db.GetService<ISqlGenerationHelper>();
         this.db = db;
+        if (IsPostgres) ReplicationWatch.ThrowIfUnsupported(db);
         table = sql.DelimitIdentifier(entity.GetTableName()!, entity.GetSchema());
         name = sql.DelimitIdentifier(entity.GetProperty(NameProperty).GetColumnName());
         token = sql.DelimitIdentifier(entity.GetProperty(TokenProperty).GetColumnName());
@@ -36,10 +37,18 @@ internal sealed class FenceTable
     public bool IsPostgres => db.Database.ProviderName == Postgres;
 
     /// <summary>Stores a token, unless the row has a higher one. Waits for a transaction that has locked the row.</summary>
-    public Task<bool> TryRaiseAsync(string fence, long value, CancellationToken stop) => ChangesRowAsync($$"""
-        INSERT INTO {{table}} AS fence ({{name}}, {{token}}) VALUES ({0}, {1})
-        ON CONFLICT ({{name}}) DO UPDATE SET {{token}} = excluded.{{token}} WHERE fence.{{token}} <= excluded.{{token}}
-        """, [fence, value], stop);
+    /// <remarks>
+    /// One request with an implicit transaction, so that a paused process holds no lock. An equal token is written again, so that the
+    /// commit waits until a synchronous standby has all earlier commits.
+    /// </remarks>
+    public Task<bool> TryRaiseAsync(string fence, long value, CancellationToken stop)
+    {
+        var upsert = $$"""
+            INSERT INTO {{table}} AS fence ({{name}}, {{token}}) VALUES ({0}, {1})
+            ON CONFLICT ({{name}}) DO UPDATE SET {{token}} = excluded.{{token}} WHERE fence.{{token}} <= excluded.{{token}}
+            """;
+        return ChangesRowAsync(IsPostgres ? $"{ReplicationWatch.EnableWarnings}; {upsert}" : upsert, [fence, value], stop);
+    }
 
     /// <summary>Locks the row until the end of the transaction, if the row has exactly this token.</summary>
     public Task<bool> TryLockAsync(string fence, long value, CancellationToken stop) =>

@@ -40,9 +40,10 @@ internal sealed class FencedTransaction : IAsyncDisposable
         if (db.Database.CurrentTransaction != transaction) throw CreateEndedError();
 
         // If the work has caught the error of a statement, PostgreSQL answers COMMIT with a rollback, and reports no error.
-        // Any other statement fails.
-        if (isPostgres) await db.Database.ExecuteSqlRawAsync("SELECT 1", stop).ConfigureAwait(false);
+        // Any other statement fails, so this one also checks the transaction.
+        if (isPostgres) await db.Database.ExecuteSqlRawAsync(ReplicationWatch.EnableWarnings, stop).ConfigureAwait(false);
         stop.ThrowIfCancellationRequested();
+        using var replication = isPostgres ? new ReplicationWatch(db) : null;
         try
         {
             // A cancelled commit would have an unknown outcome.
@@ -54,6 +55,11 @@ internal sealed class FencedTransaction : IAsyncDisposable
                 $"The commit of a write with the fence '{fence}' was not confirmed, so the write may or may not be in the database. " +
                 "Do not repeat the write: claim the fence, and read again.", failure);
         }
+
+        if (replication is { IsUnconfirmed: true })
+            throw new CommitOutcomeUnknownException(
+                $"No synchronous standby has confirmed a write with the fence '{fence}', so a failover may lose the write. " +
+                "Check the standbys in pg_stat_replication. Do not repeat the write: claim the fence, and read again.", null);
     }
 
     public ValueTask DisposeAsync()

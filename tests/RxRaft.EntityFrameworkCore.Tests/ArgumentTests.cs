@@ -1,3 +1,5 @@
+using Microsoft.Data.Sqlite;
+
 namespace RxRaft.EntityFrameworkCore;
 
 public sealed class ArgumentTests
@@ -24,5 +26,16 @@ public sealed class ArgumentTests
 
         Assert.Matches("ShopDb uses Microsoft.EntityFrameworkCore.InMemory.*use SQLite in memory", atClaim.Message);
         Assert.Equal(atClaim.Message, atSave.Message);
+    }
+
+    [Fact]
+    public async Task Connection_that_hides_the_warnings_of_Postgres_is_refused()
+    {
+        await using var foreign = new SqliteConnection();
+        await using var db = new ShopDb(new DbContextOptionsBuilder().UseNpgsql(foreign).Options);
+
+        var failure = await Assert.ThrowsAsync<NotSupportedException>(() => new Fence("invoices", 1).ClaimAsync(db));
+
+        Assert.Contains("without a wrapper", failure.Message);
     }
 }

@@ -39,5 +39,36 @@ public sealed class PostgresFenceTests(PostgresFixture postgres) : FenceTests, I
             """).SingleAsync(stop);
     }
 
+    [Fact]
+    public async Task Warning_of_a_trigger_at_the_commit_is_no_failure()
+    {
+        await using var db = await ClaimAsync();
+        await db.Database.ExecuteSqlAsync($"""
+            CREATE FUNCTION warn() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE WARNING ''audit''; RETURN NULL; END';
+            CREATE CONSTRAINT TRIGGER warn AFTER UPDATE ON fences INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION warn()
+            """);
+        var warnings = 0;
+        ((NpgsqlConnection)db.Database.GetDbConnection()).Notice += (_, _) => warnings++;
+
+        await Holder.ClaimAsync(db);
+        await Holder.SaveChangesAsync(db);
+
+        Assert.Equal(2, warnings);
+    }
+
+    [Fact]
+    public async Task Session_without_warnings_keeps_its_setting()
+    {
+        await using var db = await ClaimAsync();
+        await db.Database.OpenConnectionAsync();
+        await db.Database.ExecuteSqlAsync($"SET client_min_messages = error");
+
+        await Successor.ClaimAsync(db);
+        await Successor.SaveChangesAsync(db);
+        await Assert.ThrowsAsync<FencedException>(() => Holder.ClaimAsync(db));
+
+        Assert.Equal(["error"], await db.Database.SqlQuery<string>($"SHOW client_min_messages").ToListAsync());
+    }
+
     protected override void UseDatabase(DbContextOptionsBuilder options) => options.UseNpgsql(connection);
 }

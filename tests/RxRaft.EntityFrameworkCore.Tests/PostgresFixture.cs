@@ -20,7 +20,8 @@ public sealed class PostgresFixture : IAsyncLifetime, ICollectionFixture<Postgre
 
     public async Task InitializeAsync()
     {
-        await server.StartAsync();
+        // A commit waits for the missing standby only in a database that turns synchronous_commit on.
+        await server.StartAsync("-c synchronous_standby_names=missing -c synchronous_commit=local");
         PgBouncerPort = await server.StartPgBouncerAsync();
     }
 

@@ -13,11 +13,12 @@ public sealed class PostgresServer
 
     public int Port { get; } = FreePorts.GetEndPoint().Port;
 
-    public async Task StartAsync()
+    /// <param name="options">More arguments for the server.</param>
+    public async Task StartAsync(string options = "")
     {
         if (Environment.IsPrivilegedProcess) await Programs.Create("chown", "postgres", directory.FullName).RunAsync();
         await CreateServerCommand("initdb", "--username=test", "--auth=trust", "--no-sync").RunAsync();
-        await CreateServerCommand("pg_ctl", "start", "--log=log", "-o", $"-p {Port} -h 127.0.0.1 -k '' -F").RunAsync();
+        await CreateServerCommand("pg_ctl", "start", "--log=log", "-o", $"-p {Port} -h 127.0.0.1 -k '' -F {options}").RunAsync();
     }
 
     /// <summary>Starts Debian's PgBouncer in transaction mode in front of the server, and returns its port.</summary>
