@@ -97,7 +97,7 @@ public sealed class Fence
     /// <param name="db">The context of the work. Statements of any other context are not fenced.</param>
     /// <param name="work">
     /// Queries, <c>ExecuteUpdateAsync</c>, <c>ExecuteDeleteAsync</c>, SQL and <c>db.SaveChangesAsync</c>. Runs at most once, on any thread.
-    /// The work must leave no unsaved changes, and must not end the transaction.
+    /// The work must leave no unsaved changes, and must not end the transaction. Flush an outbox only after this method has returned.
     /// </param>
     /// <returns>The result of the work, after the commit.</returns>
     /// <inheritdoc cref="SaveChangesAsync" path="/remarks"/>
@@ -210,7 +210,10 @@ public sealed class Fence
             || Transaction.Current is not null)
             throw new InvalidOperationException(
                 $"The fence '{Name}' cannot be used within a transaction or a TransactionScope. Let fence.{nameof(ExecuteAsync)} " +
-                "begin the transaction, and call db.SaveChangesAsync within its work.");
+                "begin the transaction, and call db.SaveChangesAsync within its work. If the transaction belongs to an outbox, " +
+                "such as that of CAP, do not only remove it: messages would be sent for work that fails. Within the work, give " +
+                "db.Database.CurrentTransaction to the outbox, and flush the outbox after the fence has returned. " +
+                "See \"With an outbox\" in the guide \"Fencing in your database\".");
         return table;
     }
 

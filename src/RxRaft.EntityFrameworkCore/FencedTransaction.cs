@@ -87,5 +87,7 @@ internal sealed class FencedTransaction : IAsyncDisposable
 
     private InvalidOperationException CreateEndedError() => new(
         $"The transaction of the fence '{fence}' has ended early, so the write cannot continue. Either the connection was lost, " +
-        $"for example after a pause longer than {nameof(Fence.IdleTimeout)}, or the work has ended the transaction itself.");
+        $"for example after a pause longer than {nameof(Fence.IdleTimeout)}, or the work has ended the transaction itself. " +
+        "What the work has committed stays in the database. An outbox may commit when it saves, as that of Wolverine does: " +
+        "call db.SaveChangesAsync instead, and flush the outbox after the fence has returned.");
 }

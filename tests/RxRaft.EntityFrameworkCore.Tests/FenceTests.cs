@@ -154,6 +154,29 @@ public abstract class FenceTests
     }
 
     [Fact]
+    public async Task Refusal_of_a_transaction_says_how_to_keep_an_outbox_in_the_write()
+    {
+        await using var db = await ClaimAsync();
+        await using var transaction = await db.Database.BeginTransactionAsync();
+
+        await AssertRefusedAsync("give db.Database.CurrentTransaction to the outbox", () => Holder.SaveChangesAsync(db));
+    }
+
+    [Fact]
+    public async Task Work_that_commits_is_told_that_its_data_stays()
+    {
+        await using var db = await ClaimAsync();
+
+        await AssertRefusedAsync("stays in the database", () => Holder.ExecuteAsync(db, async stop =>
+        {
+            await InsertAsync(db);
+            await db.Database.CommitTransactionAsync(stop);
+        }));
+
+        Assert.Single(ReadInvoices());
+    }
+
+    [Fact]
     public async Task Ambient_transaction_is_refused()
     {
         await using var db = await ClaimAsync();
