@@ -4,7 +4,7 @@ using RxRaft.Hosting;
 namespace RxRaft.DistributedLock;
 
 /// <summary>A lock or a ticket of a semaphore that this process holds, until the handle is disposed or lost. Thread-safe.</summary>
-/// <remarks>Keep a reference to it: a handle that is collected as garbage loses its lock, as with other providers.</remarks>
+/// <remarks>A handle that is never disposed keeps its lock as long as its provider lives, also if nothing refers to it.</remarks>
 public sealed class RaftLockHandle : IDistributedSynchronizationHandle
 {
     private readonly LockClient client;
@@ -13,9 +13,6 @@ public sealed class RaftLockHandle : IDistributedSynchronizationHandle
 
     internal RaftLockHandle(LockClient client, LeaseHandle lease, long token) =>
         (this.client, this.lease, FencingToken) = (client, lease, token);
-
-    /// <summary>Lets the lock expire.</summary>
-    ~RaftLockHandle() => lease.Abandon();
 
     /// <summary>A number above those of all earlier holders. Store it in 64 bits.</summary>
     /// <remarks>
@@ -45,18 +42,13 @@ public sealed class RaftLockHandle : IDistributedSynchronizationHandle
     /// <inheritdoc cref="DisposeAsync"/>
     public void Dispose()
     {
-        GC.SuppressFinalize(this);
         var release = ReleaseAsync();
         if (client.CanBlock) release.GetAwaiter().GetResult();
     }
 
     /// <summary>Releases the lock, and waits for the cluster at most for the lifetime. Never fails; further calls do nothing.</summary>
     /// <remarks>If the release does not arrive, the next renewal of the process ends the lock, or it expires with the lease.</remarks>
-    public ValueTask DisposeAsync()
-    {
-        GC.SuppressFinalize(this);
-        return new(ReleaseAsync());
-    }
+    public ValueTask DisposeAsync() => new(ReleaseAsync());
 
     private Task ReleaseAsync() => Interlocked.Exchange(ref isDisposed, 1) == 0 ? client.ReleaseAsync(lease) : Task.CompletedTask;
 }

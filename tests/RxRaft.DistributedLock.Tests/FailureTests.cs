@@ -61,7 +61,6 @@ public sealed class FailureTests
         group.RunFor(Seconds(0.011));
 
         Assert.True(lostByTimer.IsCancellationRequested);
-        GC.KeepAlive(untracked);
     }
 
     [Fact]

@@ -169,7 +169,7 @@ public sealed class SimulatedHolderTests
         var client = cluster.AddClient("w1", Register);
         cluster.RunFor(Seconds(3));
         var unhealthy = cluster.Nodes.First(node => node != (NodeId)cluster.Leader);
-        var kept = cluster.Await(
+        cluster.Await(
             cluster.Invoke(unhealthy, own => own.GetRequiredService<RaftLockProvider>().CreateLock("other").AcquireAsync().AsTask()));
         cluster.FreezeStateMachine(unhealthy, TimeSpan.FromHours(1));
         _ = cluster.Invoke(unhealthy, AcquireAsync);
@@ -181,8 +181,6 @@ public sealed class SimulatedHolderTests
             cluster.RunFor(Seconds(1));
             cluster.Await(cluster.Invoke(client, _ => handle.DisposeAsync().AsTask()));
         }
-
-        GC.KeepAlive(kept);
     }
 
     [Fact]

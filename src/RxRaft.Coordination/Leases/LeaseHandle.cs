@@ -74,9 +74,6 @@ public sealed class LeaseHandle : IDisposable
     /// <remarks>Without this call, the keeper learns of the token with its next renewal.</remarks>
     public void Hold(long fencingToken) => keeper.Step(new LeaseInput.Wanted(Id.Number, fencingToken));
 
-    /// <summary>Loses the claim at the next renewal. For finalizers: it waits for nothing.</summary>
-    public void Abandon() => keeper.Abandon(Id.Number);
-
     /// <summary>Gives the claim up, without cancelling <see cref="Lost"/>. The next renewal ends it, if the cluster still has it.</summary>
     public void Dispose() => keeper.Remove(this);
 

@@ -21,8 +21,6 @@ internal abstract record LeaseInput
     /// <summary>The cluster is known not to have a claim that was removed.</summary>
     public sealed record Forgotten(long Claim) : LeaseInput;
 
-    public sealed record Abandoned(long Claim) : LeaseInput;
-
     public sealed record Renewed(long Lease, MonotonicTime Sent, LeaseResult Result) : LeaseInput;
 
     public sealed record RenewalFailed(long Lease) : LeaseInput;

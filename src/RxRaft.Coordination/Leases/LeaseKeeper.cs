@@ -19,7 +19,6 @@ namespace RxRaft.Hosting;
 public sealed class LeaseKeeper : IDisposable
 {
     private readonly ConcurrentDictionary<long, LeaseHandle> handles = [];
-    private readonly ConcurrentQueue<long> abandoned = [];
     private readonly ReducerRunner<LeaseSchedule, LeaseInput, LeaseEffect> runner;
     private readonly LeaseConnection connection;
     private readonly IScheduler scheduler;
@@ -36,7 +35,7 @@ public sealed class LeaseKeeper : IDisposable
         time = TimeEnvironment.Of(scheduler);
         clock = scheduler.StartStopwatch();
         var schedule = LeaseSchedule.Create(options.Lifetime, options.ClockDriftBound, renewalsPerLifetime);
-        runner = new(scheduler, () => Now, schedule, CreateTick, Perform);
+        runner = new(scheduler, () => Now, schedule, static () => new LeaseInput.Tick(), Perform);
     }
 
     /// <summary>The random first part of the ids of its leases and claims.</summary>
@@ -126,9 +125,6 @@ public sealed class LeaseKeeper : IDisposable
         handle.Tracking?.Dispose();
     }
 
-    /// <remarks>A finalizer must not enter virtual time, so the next tick takes the claim from the queue.</remarks>
-    internal void Abandon(long number) => abandoned.Enqueue(number);
-
     internal void EndIfOverdue(LeaseHandle handle)
     {
         if (handle.LostSource.IsCancellationRequested || Schedule.IsValid(handle.Id.Number, Now)) return;
@@ -141,12 +137,6 @@ public sealed class LeaseKeeper : IDisposable
     }
 
     internal void Step(LeaseInput input) => runner.Step(input);
-
-    private LeaseInput.Tick CreateTick()
-    {
-        while (abandoned.TryDequeue(out var number)) Step(new LeaseInput.Abandoned(number));
-        return new();
-    }
 
     private IObservable<LeaseInput> Perform(LeaseEffect effect) => effect switch
     {

@@ -60,8 +60,6 @@ internal sealed record LeaseSchedule(TimeSpan Duration, TimeSpan Interval) : IRe
         ({ } lease, LeaseInput.Removed(var claim)) when lease.Claims.ContainsKey(claim) =>
             Set(lease.Remove(claim, idleAt: now + Duration).Release(claim, now)),
         ({ } lease, LeaseInput.Forgotten(var claim)) => Set(lease.Forget(claim)),
-        ({ } lease, LeaseInput.Abandoned(var claim)) =>
-            Lose(lease, claim, "its handle was collected as garbage without being disposed", now),
         ({ } lease, LeaseInput.Stopped) => End(lease, "its host or provider was disposed"),
         ({ IsOpen: true } lease, LeaseInput.Tick) when now >= lease.NextRenewal => RenewOrClose(lease, now),
         _ => this,

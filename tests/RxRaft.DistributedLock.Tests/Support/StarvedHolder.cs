@@ -37,7 +37,6 @@ internal static class StarvedHolder
             Console.WriteLine(probe.IsCompleted ? "not starved" : lost.IsCancellationRequested ? "lost" : "renewed");
         }
 
-        GC.KeepAlive(handle);
         Environment.Exit(0);
     }
 

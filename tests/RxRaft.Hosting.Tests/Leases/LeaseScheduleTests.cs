@@ -130,13 +130,12 @@ public sealed class LeaseScheduleTests
         Assert.Equal((1_000, 500), (first.Count, WaitForRenewal().Released.Count));
     }
 
-    [Theory]
-    [InlineData(true), InlineData(false)]
-    public void Revoked_or_abandoned_claim_is_lost_alone_and_released_after_its_work_has_had_time_to_stop(bool isRevoked)
+    [Fact]
+    public void Revoked_claim_is_lost_alone_and_released_after_its_work_has_had_time_to_stop()
     {
         run.Given(new Added(4, NewLease: 3), new Wanted(4, Token: 8));
 
-        var effects = run.When(isRevoked ? Report(new(4, Version: 9, Token: 8, IsRevoked: true)) : new Abandoned(4));
+        var effects = run.When(Report(new(4, Version: 9, Token: 8, IsRevoked: true)));
         run.Given(Report(new(4, Version: 10, Token: 8, IsRevoked: true)));
 
         Assert.Equal([4], GetLost(Assert.Single(effects)));
