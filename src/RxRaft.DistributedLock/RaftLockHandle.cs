@@ -28,7 +28,7 @@ public sealed class RaftLockHandle : IDistributedSynchronizationHandle
     /// <remarks>
     /// This holds while clock rates differ at most by the drift bound. After a pause of the process, a timer cancels the token at once;
     /// reading this property checks the clock without waiting for that timer. Disposing does not cancel the token. Callbacks run on a
-    /// thread of their own. Keep them short: after 20 ms, those of other locks move to the thread pool, which may be late.
+    /// thread of their own. One that blocks delays the rest of this token, but other locks only if 256 block at once.
     /// </remarks>
     public CancellationToken HandleLostToken
     {

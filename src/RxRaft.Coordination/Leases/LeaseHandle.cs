@@ -24,7 +24,7 @@ public sealed class LeaseHandle : IDisposable
     /// <summary>Cancelled when the claim is lost. That happens before the cluster gives it to another process.</summary>
     /// <remarks>
     /// Reading this property checks the clock, because after a pause of the process its caller may run before the timer does. Callbacks
-    /// run on a thread of their own. Keep them short: after 20 ms, those of other claims move to the thread pool, which may be late.
+    /// run on a thread of their own. One that blocks delays the rest of this token, but other claims only if 256 block at once.
     /// </remarks>
     public CancellationToken Lost
     {

@@ -133,7 +133,7 @@ public sealed class LeaseKeeper : IDisposable
         Step(new LeaseInput.Tick());
 
         // That thread may not have cancelled the token yet.
-        if (handle.IsLost) _ = handle.LostSource.CancelAsync();
+        if (handle.IsLost) time.CancelLostTokens([handle.LostSource]);
     }
 
     internal void Step(LeaseInput input) => runner.Step(input);

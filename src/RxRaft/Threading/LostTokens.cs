@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Threading;
 
 namespace RxRaft;
@@ -10,34 +11,23 @@ namespace RxRaft;
 /// </remarks>
 internal static class LostTokens
 {
-    /// <summary>Less than the margin of the shortest lease, with the default drift bound.</summary>
-    private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(20);
+    /// <summary>A process may lose 100,000 locks at once, and cannot have a thread for each.</summary>
+    public const int MaxThreads = 256;
 
-    /// <summary>Runs the callbacks on a new thread, and those that it does not reach in time on the thread pool.</summary>
-    /// <remarks>All tokens are cancelled when this returns.</remarks>
+    /// <summary>Starts threads until each token is taken by one, so that a callback that blocks delays no other token.</summary>
+    /// <remarks>All tokens are cancelled when this returns. Beyond <see cref="MaxThreads"/>, the thread pool runs the callbacks.</remarks>
     public static void Cancel(CancellationTokenSource[] sources)
     {
-        if (sources is not [var first, ..]) return;
-
-        var thread = new Thread(() => System.Array.ForEach(sources, CancelAndIgnoreFailures))
+        var waiting = new ConcurrentQueue<CancellationTokenSource>(sources);
+        for (var threads = 0; waiting.TryDequeue(out var source); threads++)
         {
-            IsBackground = true,
-            Name = "raft lost leases",
-        };
-        try
-        {
-            thread.UnsafeStart();
-
-            // A token is cancelled before its callbacks run, so this waits only for the start of the thread.
-            first.Token.WaitHandle.WaitOne();
-            if (sources.Length == 1 || thread.Join(MaxWait)) return;
-        }
-        catch (Exception failure) when (failure is OutOfMemoryException or ThreadStartException)
-        {
-            // No thread is left, so the pool must run all callbacks.
+            var hasThread = threads < MaxThreads && TryStartThread(source, waiting);
+            if (!hasThread) _ = source.CancelAsync();
         }
 
-        foreach (var source in sources) _ = source.CancelAsync();
+        // A token is cancelled before its callbacks run, so this waits for none of them.
+        foreach (var source in sources)
+            if (!source.IsCancellationRequested) source.Token.WaitHandle.WaitOne();
     }
 
     /// <summary>Runs the callbacks on the calling thread.</summary>
@@ -50,6 +40,26 @@ internal static class LostTokens
         catch (AggregateException)
         {
             // A callback that fails must not end the process. All others have run.
+        }
+    }
+
+    private static bool TryStartThread(CancellationTokenSource first, ConcurrentQueue<CancellationTokenSource> waiting)
+    {
+        var thread = new Thread(CancelAll) { IsBackground = true, Name = "raft lost leases" };
+        try
+        {
+            thread.UnsafeStart();
+            return true;
+        }
+        catch (Exception failure) when (failure is OutOfMemoryException or ThreadStartException)
+        {
+            return false;
+        }
+
+        void CancelAll()
+        {
+            CancelAndIgnoreFailures(first);
+            while (waiting.TryDequeue(out var next)) CancelAndIgnoreFailures(next);
         }
     }
 }
