@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Reactive.Concurrency;
-using System.Reactive.Disposables;
 using System.Reactive.Linq;
 using RxRaft.Hosting;
 
@@ -24,11 +23,9 @@ internal sealed class GrantObserver
         .RefCount(Delay, scheduler);
 
     /// <summary>Adds a request before its command is sent, since the grant may be observed before the result arrives.</summary>
-    public IDisposable Expect(LeaseHandle lease)
-    {
-        expected[lease.Id.Number] = lease;
-        return Disposable.Create(() => expected.TryRemove(lease.Id.Number, out _));
-    }
+    public void Expect(LeaseHandle lease) => expected[lease.Id.Number] = lease;
+
+    public void Forget(LeaseHandle lease) => expected.TryRemove(lease.Id.Number, out _);
 
     /// <summary>Keeps the observation running. Only waiters need it.</summary>
     public IDisposable Observe() => observation.Subscribe();

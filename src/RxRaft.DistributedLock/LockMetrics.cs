@@ -6,6 +6,12 @@ namespace RxRaft.DistributedLock;
 /// <summary>The metrics and log messages of the locks of one process. Thread-safe.</summary>
 internal sealed partial class LockMetrics
 {
+    private const int MaxLoggedWaits = 10;
+
+    private static readonly TimeSpan LogInterval = TimeSpan.FromMinutes(1);
+
+    private readonly Lock gate = new();
+    private readonly List<(LockTarget Target, TimeSpan Time)> loggedWaits = [];
     private readonly ILogger logger;
     private readonly Histogram<double>? acquireDuration;
     private volatile RaftNode<LockTable, LockCommand, LockResult>? voter;
@@ -50,10 +56,29 @@ internal sealed partial class LockMetrics
     public void RecordLost(string name, long token, string reason, bool hasThreads)
     {
         Interlocked.Increment(ref lost);
+        Write(() => LogLost(logger, name, token, reason), hasThreads);
+    }
 
-        // A logger may block, and the caller has to report the loss of other locks in time.
-        if (hasThreads) ThreadPool.QueueUserWorkItem(_ => TryLogLost(name, token, reason));
-        else TryLogLost(name, token, reason);
+    /// <summary>Logs a wait, unless the last minute has had a message for this lock, or for ten others.</summary>
+    public bool TryRecordLongWait(LockTarget target, string reason, TimeSpan now, bool hasThreads)
+    {
+        lock (gate)
+        {
+            loggedWaits.RemoveAll(wait => now - wait.Time >= LogInterval);
+            if (loggedWaits.Count >= MaxLoggedWaits || loggedWaits.Exists(wait => wait.Target == target)) return false;
+
+            loggedWaits.Add((target, now));
+        }
+
+        var name = target.GetQueueName();
+        Write(() => LogWaiting(logger, name, reason), hasThreads);
+        return true;
+    }
+
+    public void RecordEndOfLongWait(LockTarget target, long token, TimeSpan duration, bool hasThreads)
+    {
+        var name = target.GetQueueName();
+        Write(() => LogAcquired(logger, name, token, duration), hasThreads);
     }
 
     private long CountExpired()
@@ -70,11 +95,18 @@ internal sealed partial class LockMetrics
         return Volatile.Read(ref expired);
     }
 
-    private void TryLogLost(string name, long token, string reason)
+    /// <remarks>A logger may block, and the caller may have to report the loss of other locks in time.</remarks>
+    private static void Write(Action log, bool hasThreads)
+    {
+        if (hasThreads) ThreadPool.QueueUserWorkItem(_ => TryWrite(log));
+        else TryWrite(log);
+    }
+
+    private static void TryWrite(Action log)
     {
         try
         {
-            LogLost(logger, name, token, reason);
+            log();
         }
         catch (Exception)
         {
@@ -84,4 +116,10 @@ internal sealed partial class LockMetrics
 
     [LoggerMessage(EventId = 1, EventName = "LockLost", Level = LogLevel.Warning, Message = "Lost '{Name}' with token {Token}: {Reason}")]
     private static partial void LogLost(ILogger logger, string name, long token, string reason);
+
+    [LoggerMessage(2, LogLevel.Information, "This process is waiting for the {Resource}. {Reason}", EventName = "LockAwaited")]
+    private static partial void LogWaiting(ILogger logger, string resource, string reason);
+
+    [LoggerMessage(3, LogLevel.Information, "Acquired the {Resource} with token {Token} after {Duration}", EventName = "LockAcquired")]
+    private static partial void LogAcquired(ILogger logger, string resource, long token, TimeSpan duration);
 }

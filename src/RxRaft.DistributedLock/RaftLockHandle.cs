@@ -7,12 +7,13 @@ namespace RxRaft.DistributedLock;
 /// <remarks>A handle that is never disposed keeps its lock as long as its provider lives, also if nothing refers to it.</remarks>
 public sealed class RaftLockHandle : IDistributedSynchronizationHandle
 {
-    private readonly LockClient client;
+    private readonly LockRequests requests;
+    private readonly LockMetrics metrics;
     private readonly LeaseHandle lease;
     private int isDisposed;
 
-    internal RaftLockHandle(LockClient client, LeaseHandle lease, long token) =>
-        (this.client, this.lease, FencingToken) = (client, lease, token);
+    internal RaftLockHandle(LockRequests requests, LockMetrics metrics, LeaseHandle lease, long token) =>
+        (this.requests, this.metrics, this.lease, FencingToken) = (requests, metrics, lease, token);
 
     /// <summary>A number above those of all earlier holders. Store it in 64 bits.</summary>
     /// <remarks>
@@ -43,12 +44,21 @@ public sealed class RaftLockHandle : IDistributedSynchronizationHandle
     public void Dispose()
     {
         var release = ReleaseAsync();
-        if (client.CanBlock) release.GetAwaiter().GetResult();
+        if (requests.CanBlock) release.GetAwaiter().GetResult();
     }
 
-    /// <summary>Releases the lock, and waits for the cluster at most for the lifetime. Never fails; further calls do nothing.</summary>
-    /// <remarks>If the release does not arrive, the next renewal of the process ends the lock, or it expires with the lease.</remarks>
+    /// <summary>Releases the lock. Never fails; further calls do nothing.</summary>
+    /// <remarks>
+    /// It waits for the cluster at most for the time that the lease has left, and so not at all if the lock is lost. If the release does
+    /// not arrive, the next renewal of the process ends the lock, or it expires with the lease.
+    /// </remarks>
     public ValueTask DisposeAsync() => new(ReleaseAsync());
 
-    private Task ReleaseAsync() => Interlocked.Exchange(ref isDisposed, 1) == 0 ? client.ReleaseAsync(lease) : Task.CompletedTask;
+    private Task ReleaseAsync()
+    {
+        if (Interlocked.Exchange(ref isDisposed, 1) != 0) return Task.CompletedTask;
+
+        metrics.AddHeld(-1);
+        return requests.ReleaseAsync(lease, maxWait: TimeSpan.MaxValue);
+    }
 }

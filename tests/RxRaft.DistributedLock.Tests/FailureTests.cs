@@ -306,20 +306,68 @@ public sealed class FailureTests
         group.Await(group.AddProcess().Acquire(), maxSeconds: 3.5);
     }
 
-    [Fact]
-    public void Release_without_an_answer_waits_about_the_expiry_and_no_longer()
+    [Theory]
+    [InlineData(0), InlineData(7)]
+    public void Release_without_an_answer_waits_until_the_lease_is_lost_and_no_longer(double secondsAfterCut)
     {
         using var group = new SimulatedLocks();
         var process = group.AddProcess();
-        var (first, second) = (group.Await(process.Acquire("a")), group.Await(process.Acquire("b")));
-        group.Await(process.Release(first));
-        group.RunFor(Seconds(1));
+        var handle = group.Await(process.Acquire("a"));
+        var lost = group.Await(process.Acquire("b")).HandleLostToken;
         (process.LosesCommands, process.RequestTimeout) = (true, 10 * Expiry);
+        group.RunFor(Seconds(secondsAfterCut));
 
-        var release = process.Release(second);
+        var release = process.Release(handle);
 
-        Assert.False(group.RunUntil(() => release.IsCompleted, 0.94 * Expiry));
-        group.Await(release, maxSeconds: 0.07 * Expiry.TotalSeconds);
+        Assert.True(group.RunUntil(() => release.IsCompleted || lost.IsCancellationRequested, Expiry));
+        Assert.True(group.RunUntil(() => release.IsCompleted && lost.IsCancellationRequested, Seconds(0.001)));
+    }
+
+    [Fact]
+    public void Lost_handles_of_all_kinds_are_disposed_at_once_within_a_cancellation()
+    {
+        using var group = new SimulatedLocks();
+        var process = group.AddProcess();
+        var handles = group.Await(Task.WhenAll(
+            process.Acquire("a"),
+            process.Track(process.Locks.CreateSemaphore("b", 2).AcquireAsync()),
+            process.Track(process.Locks.CreateReaderWriterLock("c").AcquireReadLockAsync()),
+            process.Track(process.Locks.CreateReaderWriterLock("d").AcquireWriteLockAsync())));
+        var disposedAtOnce = 0;
+        handles[0].HandleLostToken.Register(() => disposedAtOnce = handles.Count(handle => process.Release(handle).IsCompleted));
+
+        process.LosesCommands = true;
+        group.RunFor(Expiry);
+
+        Assert.Equal(handles.Length, disposedAtOnce);
+    }
+
+    [Fact]
+    public void Waiter_that_is_cancelled_by_a_loss_does_not_wait_for_its_withdrawal()
+    {
+        using var group = new SimulatedLocks();
+        var process = group.AddProcess();
+        var lost = group.Await(process.Acquire()).HandleLostToken;
+        var waiter = process.Acquire(cancellationToken: lost);
+        group.RunFor(Seconds(1));
+
+        process.LosesCommands = true;
+
+        Assert.True(group.RunUntil(() => lost.IsCancellationRequested, Expiry));
+        Assert.True(waiter.IsCanceled);
+    }
+
+    [Fact]
+    public void Request_without_an_answer_does_not_wait_for_its_withdrawal()
+    {
+        using var group = new SimulatedLocks();
+        var process = group.AddProcess();
+        group.Await(process.Acquire("b"));
+        process.LosesProposals = true;
+
+        var attempt = process.TryAcquire();
+
+        Assert.Throws<RaftRequestException>(() => group.Await(attempt, process.RequestTimeout.TotalSeconds + 0.01));
     }
 
     [Fact]

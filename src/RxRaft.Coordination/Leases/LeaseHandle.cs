@@ -35,6 +35,10 @@ public sealed class LeaseHandle : IDisposable
         }
     }
 
+    /// <summary>For how long the claim lasts without a further renewal. Zero once it is lost or disposed.</summary>
+    /// <remarks>A cleanup should wait for the cluster no longer than this.</remarks>
+    public TimeSpan RemainingTime => keeper.Schedule.GetRemainingTime(Id.Number, keeper.Now);
+
     internal CancellationTokenSource LostSource { get; } = new();
 
     /// <summary>The id of its lease, once that is open.</summary>

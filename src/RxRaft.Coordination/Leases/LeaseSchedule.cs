@@ -37,6 +37,9 @@ internal sealed record LeaseSchedule(TimeSpan Duration, TimeSpan Interval) : IRe
     public bool IsValid(long claim, MonotonicTime now) =>
         Lease.Case is LocalLease lease && lease.Claims.ContainsKey(claim) && !lease.IsOverdue(now);
 
+    public TimeSpan GetRemainingTime(long claim, MonotonicTime now) =>
+        Lease.Case is LocalLease { IsOpen: true } lease && IsValid(claim, now) ? lease.ValidUntil - now : TimeSpan.Zero;
+
     public Next Step(LeaseInput input, MonotonicTime now) => Lease.Case is LocalLease lease && lease.IsOverdue(now)
         ? End(lease, "it was not renewed in time: the cluster was out of reach, or the process was paused or overloaded")
             .Then(schedule => schedule.Record(input, now))
