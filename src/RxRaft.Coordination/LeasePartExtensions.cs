@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using RxRaft;
 using RxRaft.Hosting;
@@ -60,7 +61,11 @@ public static class LeasePartExtensions
 
         private LeaseMonitor<TState, TCommand, TResult> CreateMonitor(IServiceProvider provider)
         {
-            var monitor = new LeaseMonitor<TState, TCommand, TResult>(machine, provider.GetRequiredService<RaftProcess>().LeaseScheduler);
+            var logger = provider.GetRequiredService<ILoggerFactory>().CreateExceptionSafeLogger(LogMessages.HostingCategory);
+            var monitor = new LeaseMonitor<TState, TCommand, TResult>(machine, provider.GetRequiredService<RaftProcess>().LeaseScheduler)
+            {
+                OnExpired = (before, expired) => ExpiryLog.Write(logger, part.Name, machine, before, expired),
+            };
             var host = provider.GetRequiredService<RaftHost>();
             host.NodeStarted.Subscribe(node => monitor.Start(node.GetPart(part), host.Resources.Peers), onError: _ => { });
             return monitor;

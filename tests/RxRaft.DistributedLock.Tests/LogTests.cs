@@ -17,7 +17,7 @@ public sealed class LogTests : IDisposable
     public LogTests()
     {
         var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1)
-            .WithServices((_, services) => services.AddRaft(_ => { }).AddLocks());
+            .WithServices((_, services) => services.AddRaft(_ => { }).AddLocks().AddWorkers());
         cluster = new SimulatedCluster(options, new TestScheduler()).Start();
         cluster.Events.OfType<SimulationEvent.Logged>().Subscribe(line => messages.Add(line.Message));
         cluster.RunFor(Seconds(3));
@@ -65,6 +65,50 @@ public sealed class LogTests : IDisposable
 
             Assert.Equal(minute * expected, Find("is waiting for the lock").Count);
         }
+    }
+
+    [Theory]
+    [InlineData(false), InlineData(true)]
+    public void Death_of_a_holder_is_logged_once_with_its_first_locks(bool leaderDiesToo)
+    {
+        var client = AddClient("w1");
+        foreach (var name in "abcdefg") cluster.Await(Acquire(client, $"{name}"));
+
+        cluster.Crash(client);
+        cluster.RunFor(Seconds(5));
+        if (leaderDiesToo) cluster.Crash((NodeId)cluster.Leader);
+        cluster.RunFor(2 * Expiry);
+
+        Assert.EndsWith(": w1 (lock a, lock b, lock c, lock d, lock e and 2 more)", Assert.Single(Find("have died")));
+    }
+
+    [Fact]
+    public void End_of_a_process_that_holds_nothing_is_not_logged()
+    {
+        var client = AddClient("w1");
+        var handle = cluster.Await(Acquire(client, "invoices"));
+        cluster.Await(cluster.Invoke(client, _ => handle.DisposeAsync().AsTask()));
+
+        cluster.Crash(client);
+        cluster.RunFor(2 * Expiry);
+
+        Assert.Empty(Find("have died"));
+    }
+
+    [Theory]
+    [InlineData(true), InlineData(false)]
+    public void End_of_a_worker_is_logged_only_if_it_has_died(bool dies)
+    {
+        var client = cluster.AddClient("w1", services => services.AddRaftClient(_ => { }).AddWorkers());
+        var group = cluster.Invoke(client, services => services.GetRequiredService<RaftWorkers>().Join("mail", partitions: 4));
+        _ = cluster.Invoke(client, _ => group.RunWhileOwnerAsync((_, _) => Task.CompletedTask));
+        cluster.RunFor(Seconds(5));
+
+        if (dies) cluster.Crash(client);
+        else cluster.Stop(client);
+        cluster.RunFor(2 * Expiry);
+
+        Assert.Equal(dies ? ["w1 (4 partitions of 'mail')"] : [], Find("have died").Select(message => message.Split(": ")[^1]));
     }
 
     private List<string> Find(string text) => [.. messages.Where(message => message.Contains(text, StringComparison.Ordinal))];

@@ -1,4 +1,6 @@
+using System.Collections.Generic;
 using System.Diagnostics.CodeAnalysis;
+using System.Linq;
 
 namespace RxRaft.Hosting;
 
@@ -26,6 +28,15 @@ public interface ILeaseStateMachine<TState, TCommand, TResult> : IStateMachine<T
     /// <param name="isOwn">Says whether a <see cref="LeaseId.Holder"/> belongs to that client.</param>
     /// <remarks>Runs at the node that receives the command, on any thread. The process of a node may propose all commands.</remarks>
     bool IsAllowed(TCommand command, Func<Guid, bool> isOwn);
+
+    /// <summary>Names what a process holds, such as <c>lock invoices</c>, for the warning that its lease has expired.</summary>
+    /// <param name="state">A state from just before the expiry.</param>
+    /// <param name="lease">The lease of the process.</param>
+    /// <param name="claims">The claims that are attached to it.</param>
+    /// <returns>By default the ids of the claims. Without any name, nothing is logged.</returns>
+    /// <remarks>Runs at the leader, on any thread. If it throws, the warning has the exception instead of the names.</remarks>
+    IEnumerable<string> DescribeResources(TState state, LeaseId lease, IEnumerable<LeaseId> claims) =>
+        claims.Select(claim => $"claim {claim}");
 
     /// <remarks>This also creates the monitor, before its node starts.</remarks>
     string? IHostedStateMachine.FindMissingService(IServiceProvider services) =>

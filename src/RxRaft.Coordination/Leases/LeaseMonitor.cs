@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using System.Linq;
 using System.Reactive.Concurrency;
 using System.Reactive.Linq;
@@ -23,6 +24,9 @@ internal sealed class LeaseMonitor<TState, TCommand, TResult>(ILeaseStateMachine
     private Task[] proposals = [];
     private TimeSpan lastCheck;
 
+    /// <summary>Gets an earlier state, and the leases that have expired since then. It may block, but must not throw.</summary>
+    public Action<TState, List<LeaseId>> OnExpired { get; init; } = (_, _) => { };
+
     /// <remarks>Read it within the lock, so that the watch never gets an older table than before.</remarks>
     private LeaseTable Table => machine.GetLeases(node!.LatestState.State);
 
@@ -35,10 +39,11 @@ internal sealed class LeaseMonitor<TState, TCommand, TResult>(ILeaseStateMachine
         node = started;
         started.LeaseRenewer = this;
         var ticks = Observable.Generate(0L, _ => true, tick => tick + 1, tick => tick, GetPause, scheduler);
+        var checks = ticks.StartWith(0L).Select(_ => started.LatestState.State).Buffer(count: 2, skip: 1);
         started.Role
-            .Select(role => role == NodeRole.Leader ? ticks : Observable.Empty<long>())
+            .Select(role => role == NodeRole.Leader ? checks : Observable.Empty<IList<TState>>())
             .Switch()
-            .Subscribe(_ => SetDeadlines(started), onError: _ => { });
+            .Subscribe(states => Check(started, states[0], states[^1]), onError: _ => { });
     }
 
     /// <summary>Renews a lease here if this node leads, and otherwise asks its leader.</summary>
@@ -99,6 +104,13 @@ internal sealed class LeaseMonitor<TState, TCommand, TResult>(ILeaseStateMachine
     }
 
     private TimeSpan GetPause(long tick) => tick == 0 ? TimeSpan.Zero : MinPause + Table.Entries.Count * PausePerLease;
+
+    private void Check(RaftNode<TState, TCommand, TResult> leader, TState before, TState after)
+    {
+        SetDeadlines(leader);
+        var expired = ExpiryLog.FindExpired(machine.GetLeases(before), machine.GetLeases(after));
+        if (expired.Count > 0) leader.Runtime.Threads.Observers.Run(() => OnExpired(before, expired));
+    }
 
     private void SetDeadlines(RaftNode<TState, TCommand, TResult> leader)
     {

@@ -43,6 +43,12 @@ internal sealed class WorkerStateMachine(WorkerLimits limits)
         _ => throw Unreachable.Case(command),
     };
 
+    public IEnumerable<string> DescribeResources(WorkerTable state, LeaseId lease, IEnumerable<LeaseId> claims) =>
+        from member in state.Processes.GetValueOrDefault(lease.Holder)?.Members ?? []
+        let count = state.Find(member)!.Owned.Count
+        where count > 0
+        select count == 1 ? $"work of '{member.Group}'" : TextFormat.Invariant($"{count} partitions of '{member.Group}'");
+
     public override Option<Timer<WorkerCommand>> GetNextTimer(WorkerTable state)
     {
         var timer = state.Leases.GetNextTimer(Wrap);

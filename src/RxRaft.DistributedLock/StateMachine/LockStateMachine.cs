@@ -44,6 +44,9 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : ILeaseStateM
         _ => throw new ArgumentOutOfRangeException(nameof(command)),
     };
 
+    public IEnumerable<string> DescribeResources(LockTable state, LeaseId lease, IEnumerable<LeaseId> claims) =>
+        claims.Select(claim => state.Requests[claim]).Where(request => request.Token > 0).Select(request => request.Target.GetQueueName());
+
     public Option<Timer<LockCommand>> GetNextTimer(LockTable state) => state.Leases.GetNextTimer(Wrap);
 
     public LockTable ApplyRestore(LockTable state, bool isClone, ApplyContext context) =>
