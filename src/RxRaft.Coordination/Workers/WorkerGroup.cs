@@ -128,6 +128,7 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
 
     /// <summary>Leaves the group: cancels all work, and hands over each partition as soon as its work has returned.</summary>
     /// <returns>Never fails. Waits for the work, so the work must not await it; and then at most 3 s for the cluster.</returns>
+    /// <remarks>While the process has lost its lease, it does not wait for the cluster.</remarks>
     public ValueTask DisposeAsync()
     {
         var left = new TaskCompletionSource();

@@ -141,8 +141,11 @@ internal sealed record WorkerSchedule : IReducer<WorkerSchedule, WorkerInput, Wo
     private Next EndMember(Guid id)
     {
         var ended = this with { ActiveCount = ActiveCount - 1 };
+
+        // A member that was reported is without a lease only after a loss. It must not wait for the cluster that has just failed.
+        var timeout = Phase is LeasePhase.Outside or LeasePhase.Opening ? TimeSpan.Zero : LeaveTimeout;
         return Members[id].WasReported && Phase != LeasePhase.Ended
-            ? new(ended.MarkUnsent(id), new WorkerEffect.EndMember(id, LeaveTimeout))
+            ? new(ended.MarkUnsent(id), new WorkerEffect.EndMember(id, timeout))
             : new Next(ended with { Members = Members.Remove(id) }, new WorkerEffect.EndMember(id, TimeSpan.Zero));
     }
 

@@ -85,11 +85,11 @@ public sealed class WorkerScheduleTests
     }
 
     [Fact]
-    public void Member_that_leaves_without_a_cluster_is_reported_under_the_next_lease()
+    public void Member_that_leaves_after_a_loss_ends_at_once_and_is_reported_under_the_next_lease()
     {
         run.Given(new LeaseLost(1, "test"));
 
-        Assert.Contains(new WorkerEffect.EndMember(Member, TimeSpan.FromSeconds(3)), run.When(new LeaveRequested(Member)));
+        Assert.Contains(new WorkerEffect.EndMember(Member, TimeSpan.Zero), run.When(new LeaveRequested(Member)));
 
         run.Given(new LeaseHeld(2, Lease));
         Assert.True(Assert.Single(GetReport(new Assigned(2, [])).Members).HasLeft);
