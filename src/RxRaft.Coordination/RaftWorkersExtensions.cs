@@ -28,7 +28,7 @@ public static class RaftWorkersExtensions
         if (isAdded) return builder;
 
         builder.AddLeasePart(WorkersPart.Instance, options, ConfigureNode).Services
-            .AddSingleton(new WorkerRegistration())
+            .AddSingleton(new WorkerRegistration(builder))
             .AddSingleton(CreateWorkers)
             .AddSingleton(provider => new StoppingWork(provider.GetRequiredService<RaftWorkers>().GetLongestStoppingTime))
             .AddHostedService<Shutdown>();

@@ -16,6 +16,7 @@ internal sealed class SimulatedApplication : IProcessEnvironment, IDisposable
     private readonly SimulatedLog log;
     private readonly IHost host;
     private IMeterFactory? meters;
+    private Action? kill;
 
     /// <exception cref="NotSupportedException">The registration uses several clusters.</exception>
     public SimulatedApplication(
@@ -55,6 +56,8 @@ internal sealed class SimulatedApplication : IProcessEnvironment, IDisposable
 
     TimeSpan? IProcessEnvironment.ShutdownTimeout => ShutdownTimeout;
 
+    bool IProcessEnvironment.IsTestRunner => false;
+
     INetwork IProcessEnvironment.Network => Sockets;
 
     string IProcessEnvironment.ProcessName => Process.Name;
@@ -67,7 +70,12 @@ internal sealed class SimulatedApplication : IProcessEnvironment, IDisposable
         service.ServiceType.IsGenericType && service.ServiceType.GetGenericTypeDefinition() == typeof(RaftClient<,,>);
 
     /// <param name="onExited">Called if the host ends by itself.</param>
-    public void Start(Action onExited) => Process.Run(() => _ = RunAsync(onExited));
+    /// <param name="kill">Ends the process without a shutdown.</param>
+    public void Start(Action onExited, Action kill)
+    {
+        this.kill = kill;
+        Process.Run(() => _ = RunAsync(onExited));
+    }
 
     /// <summary>Begins the graceful shutdown.</summary>
     public void Stop() => Post(services => services.GetRequiredService<IHostApplicationLifetime>().StopApplication());
@@ -98,6 +106,12 @@ internal sealed class SimulatedApplication : IProcessEnvironment, IDisposable
 
     /// <remarks>The real exit code belongs to the test.</remarks>
     public void SetFailureExitCode() { }
+
+    public void Exit(string message, Action log, TimeSpan flushTime)
+    {
+        log();
+        scheduler.Schedule(flushTime, kill!);
+    }
 
     private IHost Build(SimulatedDeployment deployment, Action<IHostApplicationBuilder> register)
     {

@@ -41,7 +41,7 @@ public sealed class SimulatedClient
 
         application = Hosts.AddApplication(new(Name, Cluster.Nodes, Cluster.Options.Protocol), clock, () => pauses.IsPaused, Register);
         Publish("started");
-        application.Start(onExited: () => End("stopped"));
+        application.Start(onExited: () => End("stopped"), kill: () => End("exited"));
     }
 
     internal void Crash()

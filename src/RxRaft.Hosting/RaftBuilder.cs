@@ -2,8 +2,7 @@ using System.Collections.Generic;
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
-using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Options;
+using Microsoft.Extensions.Hosting;
 using static System.Diagnostics.CodeAnalysis.DynamicallyAccessedMemberTypes;
 
 namespace RxRaft.Hosting;
@@ -18,23 +17,39 @@ public class RaftBuilder : RaftClusterBuilder
 
     /// <summary>Adds a service that runs only while this node is the leader.</summary>
     /// <typeparam name="T">
-    /// Resolved anew for each run, in its own scope. Registered as scoped unless the application has registered it before.
+    /// A <see cref="BackgroundService"/> or any other hosted service that leaves nothing running when it has stopped. Resolved anew for
+    /// each run, in its own scope. Registered as scoped unless the application has registered it before.
     /// </typeparam>
     /// <param name="progressTimeout">
     /// A run that has not called <see cref="WorkContext.ReportProgress"/> for this time is cancelled, and counts as failed. 1 s to 30 days;
     /// by default no limit.
     /// </param>
     /// <exception cref="ArgumentOutOfRangeException">The timeout is out of range.</exception>
-    /// <remarks>It stays with the leadership. For a service that should move when it fails, see the package RxRaft.Coordination.</remarks>
+    /// <remarks>
+    /// It starts when the node gets the leader's lease. Its tokens are cancelled when that lease ends, and so before it starts on another
+    /// node, provided that clocks drift at most by <see cref="ProtocolOptions.ClockDriftBound"/>. At a shutdown, it can finish its work in
+    /// <c>StopAsync</c> for <see cref="RaftOptions.LeadershipTransferTimeout"/>. Inject <see cref="WorkContext"/> for the fencing token.
+    /// <para>
+    /// An exception is logged, and a new instance starts after 1 s, 2 s, 4 s, 8 s and then every 10 s. The host continues. After 30 s the
+    /// node raises <c>LeaderWorkFailing</c>, and stays the leader. For a service that should move when it fails, or that can start only
+    /// once in a process, see <c>AddSingletonService</c> in the package RxRaft.Coordination.
+    /// </para>
+    /// The host does not start if the type is also registered as a hosted service, or as a singleton of the container.
+    /// </remarks>
     public RaftBuilder AddLeaderService<[DynamicallyAccessedMembers(PublicConstructors)] T>(TimeSpan? progressTimeout = null)
-        where T : class, ILeaderService
+        where T : class, IHostedService
     {
         WorkContext.CheckTimeout(progressTimeout, nameof(progressTimeout));
         Services.AddWorkContext().TryAddScoped<T>();
-        Services.AddHostedService(provider => new LeaderServiceHost<T>(
-            provider.GetRequiredService<RaftHost>(), provider.GetRequiredService<IServiceScopeFactory>(),
-            provider.GetRequiredService<IOptions<RaftOptions>>(), provider.GetRequiredService<ILoggerFactory>(),
-            provider.GetRequiredService<IProcessEnvironment>(), progressTimeout));
+        Services.AddHostedService(provider =>
+        {
+            Services.RequireNotHosted(typeof(T));
+            Services.RequireNewInstances(typeof(T));
+            Services.RequireDependencies(typeof(T), provider);
+            var host = provider.GetRequiredService<RaftHost>();
+            return new LeaderServiceHost<T>(provider, progressTimeout, (service, context, stop) =>
+                new HostedServiceRun(service, context, context.Lease, host.DrainTimeout, host.Time).RunAsync(stop));
+        });
         return this;
     }
 
@@ -95,7 +110,7 @@ public sealed class RaftBuilder<TState, TCommand, TResult> : RaftBuilder
 
     /// <inheritdoc cref="RaftBuilder.AddLeaderService{T}"/>
     public new RaftBuilder<TState, TCommand, TResult> AddLeaderService<
-        [DynamicallyAccessedMembers(PublicConstructors)] T>(TimeSpan? progressTimeout = null) where T : class, ILeaderService
+        [DynamicallyAccessedMembers(PublicConstructors)] T>(TimeSpan? progressTimeout = null) where T : class, IHostedService
     {
         base.AddLeaderService<T>(progressTimeout);
         return this;

@@ -1,5 +1,6 @@
 using System.Collections.Generic;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 
 namespace RxRaft.Hosting;
 
@@ -13,6 +14,13 @@ public class RaftClusterBuilder
 
     /// <summary>Returns the connections of the remote client. Null at a node.</summary>
     internal Func<IServiceProvider, RequestSender>? GetSender { get; init; }
+
+    /// <summary>Returns whether the whole cluster is in this process, at a port that no other one knows. Call it after the start.</summary>
+    internal Func<IServiceProvider, bool> HasLocalCluster { get; init; } =
+        provider => SingleNode.IsLocal(provider.GetRequiredService<IOptions<RaftOptions>>().Value);
+
+    /// <summary>The further types under which the remote client may be injected. The container disposes of it once for each.</summary>
+    internal Type[] ClientAliases { get; init; } = [];
 
     /// <summary>One function for each part of the remote client. The client names these parts when it connects.</summary>
     internal List<Func<IServiceProvider, RaftPart>> ClientParts { get; } = [];

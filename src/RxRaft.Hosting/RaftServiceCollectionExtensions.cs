@@ -82,7 +82,9 @@ public static class RaftServiceCollectionExtensions
     /// <param name="section">Contains the properties of <see cref="RaftClientOptions"/>.</param>
     /// <param name="stateMachine">That of the nodes, in any version. The client uses only its serializers and feature levels.</param>
     /// <returns>Adds the parts that the application uses. They share the connections.</returns>
-    /// <exception cref="InvalidOperationException">The services already contain a node or a client with these types.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// The services already contain a node or a client with these types. Calls with the same section are allowed, and share one client.
+    /// </exception>
     /// <remarks>
     /// Services can inject <see cref="IRaftClient{TState, TCommand, TResult}"/> or <see cref="RaftClient{TState, TCommand, TResult}"/> at
     /// any time, and a <see cref="TimeProvider"/> and an <see cref="IScheduler"/> as after <c>AddRaft</c>. The client connects when it is
@@ -96,8 +98,14 @@ public static class RaftServiceCollectionExtensions
     public static RaftClusterBuilder AddRaftClient<TState, TCommand, TResult>(
         this IServiceCollection services, IConfiguration section, IStateMachine<TState, TCommand, TResult> stateMachine)
     {
+        ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(section);
-        return services.AddRaftClient(options => StrictOptionsBinder.Bind(section, options), stateMachine);
+        ArgumentNullException.ThrowIfNull(stateMachine);
+        if (ClientSection.Find(services, section, stateMachine.GetType()) is { } added) return added.Builder;
+
+        var builder = services.AddRaftClient(options => StrictOptionsBinder.Bind(section, options), stateMachine);
+        services.AddSingleton(new ClientSection(section, stateMachine.GetType(), builder));
+        return builder;
     }
 
     /// <summary>Adds a client of a cluster that runs in other processes, with options that are set in code.</summary>
@@ -114,6 +122,8 @@ public static class RaftServiceCollectionExtensions
         var builder = new RaftClusterBuilder(services)
         {
             GetSender = provider => provider.GetRequiredService<RaftClient<TState, TCommand, TResult>>().Sender,
+            HasLocalCluster = provider => provider.GetRequiredService<LocalVoter<TState, TCommand, TResult>>().HasStarted,
+            ClientAliases = [typeof(IRaftClient<TState, TCommand, TResult>), typeof(IRaftClient<TState>), typeof(RaftClient<TState>)],
         };
         ClientRegistration.AddConfigured(services, stateMachine, configure, builder.ClientParts, AddLocalVoter);
         return builder;
@@ -131,7 +141,7 @@ public static class RaftServiceCollectionExtensions
     /// <param name="services">Services of the application. They can contain one such client.</param>
     /// <param name="section">Contains the properties of <see cref="RaftClientOptions"/>.</param>
     /// <returns>Adds the parts.</returns>
-    /// <exception cref="InvalidOperationException">The services already contain such a client.</exception>
+    /// <exception cref="InvalidOperationException">The services already contain such a client, but not from the same section.</exception>
     public static RaftClusterBuilder AddRaftClient(this IServiceCollection services, IConfiguration section) =>
         services.AddRaftClient(section, NoStateMachine.Instance);
 

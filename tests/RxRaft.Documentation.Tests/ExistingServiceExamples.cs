@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using RxRaft.DistributedLock;
 
@@ -17,9 +18,10 @@ public sealed class ExistingServiceExamples
     {
         builder.Services.AddSingleton(orders);
         // example
+        builder.Services.AddHealthChecks().AddCheck<DatabaseCheck>("database");
         builder.Services.AddRaftClient(builder.Configuration.GetSection("Raft"))
-            .AddSingletonService<OrderPoller>("orders")     // instead of AddHostedService<OrderPoller>()
-            .AddLocks();                                    // only for the migrations below
+            .AddSingletonService<OrderPoller>(work => work.HealthCheck = "database")    // instead of AddHostedService<OrderPoller>()
+            .AddLocks();                                                                // only for the migrations below
         // end
         using var app = builder.Build();
 
@@ -69,6 +71,12 @@ public sealed class ExistingServiceExamples
         }
     }
     // end
+
+    internal sealed class DatabaseCheck(Orders orders) : IHealthCheck
+    {
+        public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
+            Task.FromResult(orders.IsMigrated ? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy());
+    }
 
     internal sealed class Orders
     {

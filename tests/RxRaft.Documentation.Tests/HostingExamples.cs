@@ -5,7 +5,6 @@ using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using RxRaft;
-using RxRaft.Hosting;
 
 namespace Examples;
 
@@ -183,12 +182,12 @@ public sealed class HostingExamples
     }
 
     // example
-    public sealed class Cleaner(Store store) : ILeaderService
+    public sealed class Cleaner(Store store, WorkContext work) : BackgroundService
     {
-        public async Task ExecuteAsync(long fencingToken, CancellationToken leadershipLost)
+        protected override async Task ExecuteAsync(CancellationToken stoppingToken)
         {
-            while (!leadershipLost.IsCancellationRequested)
-                await store.CleanAsync(fencingToken, leadershipLost);
+            while (!stoppingToken.IsCancellationRequested)
+                await store.CleanAsync(work.FencingToken, stoppingToken);
         }
     }
     // end
@@ -221,9 +220,9 @@ public sealed class HostingExamples
     }
 
     private sealed class Payday(RaftNode<ImmutableDictionary<string, long>, Deposit, long> node,
-        TaskCompletionSource<long> balance) : ILeaderService
+        TaskCompletionSource<long> balance) : BackgroundService
     {
-        public async Task ExecuteAsync(long fencingToken, CancellationToken leadershipLost) =>
-            balance.TrySetResult(await node.ProposeAsync(new Deposit("ada", 100), leadershipLost));
+        protected override async Task ExecuteAsync(CancellationToken stoppingToken) =>
+            balance.TrySetResult(await node.ProposeAsync(new Deposit("ada", 100), stoppingToken));
     }
 }

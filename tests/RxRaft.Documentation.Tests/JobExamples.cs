@@ -1,6 +1,7 @@
 using System.Reactive.Concurrency;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using RxRaft.Hosting;
 using RxRaft.Testing;
 
@@ -48,7 +49,7 @@ public sealed class JobExamples
         // example
         services.AddRaftClient(section)     // or AddRaft
             .AddJob<NightlyReport>("report", "0 3 * * *", TimeZoneInfo.FindSystemTimeZoneById("Europe/Berlin"))
-            .AddSingletonService<Sweeper>("sweeper", work => work.ProgressTimeout = TimeSpan.FromMinutes(1));
+            .AddSingletonService<Sweeper>("sweeper", work => work.CanRestart = true);
         // end
     }
 
@@ -59,14 +60,14 @@ public sealed class JobExamples
             reports.WriteAsync(run.Occurrence, run.FencingToken, cancellationToken);
     }
 
-    internal sealed class Sweeper(Reports reports, TimeProvider time, WorkContext context) : ISingletonService
+    internal sealed class Sweeper(Reports reports, TimeProvider time, WorkContext context) : BackgroundService
     {
-        public async Task ExecuteAsync(long fencingToken, CancellationToken cancellationToken)
+        protected override async Task ExecuteAsync(CancellationToken stoppingToken)
         {
             using var timer = new PeriodicTimer(TimeSpan.FromSeconds(5), time);
-            while (await timer.WaitForNextTickAsync(cancellationToken))
+            while (await timer.WaitForNextTickAsync(stoppingToken))
             {
-                reports.Sweep(fencingToken);
+                reports.Sweep(context.FencingToken);
                 context.ReportProgress();
             }
         }

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Reactive.Testing;
 using RxRaft;
-using RxRaft.Hosting;
 using RxRaft.Testing;
 
 namespace Examples;
@@ -32,13 +32,13 @@ public sealed class ServiceSimulationExample
     }
 
     private sealed class Payday(RaftNode<ImmutableDictionary<string, long>, Deposit, long> node, TimeProvider time, List<long> receipts)
-        : ILeaderService
+        : BackgroundService
     {
-        public async Task ExecuteAsync(long fencingToken, CancellationToken leadershipLost)
+        protected override async Task ExecuteAsync(CancellationToken stoppingToken)
         {
             using var timer = new PeriodicTimer(TimeSpan.FromSeconds(10), time);
-            while (await timer.WaitForNextTickAsync(leadershipLost))
-                receipts.Add(await node.ProposeAsync(new Deposit("ada", 100), leadershipLost));
+            while (await timer.WaitForNextTickAsync(stoppingToken))
+                receipts.Add(await node.ProposeAsync(new Deposit("ada", 100), stoppingToken));
         }
     }
     // end

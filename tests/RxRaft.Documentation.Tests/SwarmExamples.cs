@@ -95,14 +95,14 @@ public sealed class SwarmExamples(ITestOutputHelper output)
         .Eventually("all orders have one", () => database.OpenOrders == 0, within: TimeSpan.FromMinutes(3))
         .Sometimes("an old token is refused", () => database.Refusals > 0);
 
-    private sealed class NightlyReport(TimeProvider time, List<DateTimeOffset> reports) : ILeaderService
+    private sealed class NightlyReport(TimeProvider time, List<DateTimeOffset> reports) : BackgroundService
     {
-        public async Task ExecuteAsync(long fencingToken, CancellationToken leadershipLost)
+        protected override async Task ExecuteAsync(CancellationToken stoppingToken)
         {
             while (true)
             {
                 var sinceThree = time.GetUtcNow().AddHours(-3).TimeOfDay;
-                await Task.Delay(TimeSpan.FromDays(1) - sinceThree, time, leadershipLost);
+                await Task.Delay(TimeSpan.FromDays(1) - sinceThree, time, stoppingToken);
                 reports.Add(time.GetUtcNow());
             }
         }

@@ -65,28 +65,12 @@ public sealed class LeaderServiceHostTests
     }
 
     [Fact]
-    public async Task Leader_service_that_is_registered_as_a_singleton_is_created_only_once()
-    {
-        await using var hosts = await TestHosts.Start(1, (builder, raft) =>
-        {
-            builder.Services.AddSingleton(runs).AddSingleton<FailsOnce>();
-            builder.Services.AddRaft(raft).AddLeaderService<FailsOnce>();
-        });
-
-        await runs.WaitForNext();
-        await runs.WaitForNext();
-
-        Assert.Equal(1, runs.InstanceCount);
-    }
-
-    [Fact]
     public async Task Leader_service_that_fails_to_dispose_is_logged_and_runs_again()
     {
         await using var hosts = await StartHosts<FailsToDisposeOnce>(1);
 
         Assert.Equal(await runs.WaitForNext(), await runs.WaitForNext());
-        var record = Assert.Single(hosts.GetLogRecords(), record => record.Level is LogLevel.Error);
-        Assert.Equal("still busy", record.Exception?.Message);
+        Assert.Single(hosts.GetLogRecords(), record => record.Exception?.Message == "still busy");
     }
 
     [Fact]
@@ -119,7 +103,7 @@ public sealed class LeaderServiceHostTests
     }
 
     private Task<TestHosts> StartHosts<TService>(int count, params (string Name, string Value)[] options)
-        where TService : class, ILeaderService => TestHosts.Start(count, (builder, raft) =>
+        where TService : class, IHostedService => TestHosts.Start(count, (builder, raft) =>
         {
             builder.Services.AddSingleton(runs);
             builder.Services.AddRaft(raft).AddLeaderService<TService>();
@@ -155,50 +139,51 @@ public sealed class LeaderServiceHostTests
         }
     }
 
-    private sealed class RunsUntilCancelled(ServiceRuns runs, RaftNode node) : ILeaderService
+    private sealed class RunsUntilCancelled(ServiceRuns runs, RaftNode node, WorkContext work) : BackgroundService
     {
-        public async Task ExecuteAsync(long fencingToken, CancellationToken leadershipLost)
+        protected override async Task ExecuteAsync(CancellationToken stoppingToken)
         {
-            var leadership = new Leadership(node.Id, Term.FromFencingToken(fencingToken));
+            var leadership = new Leadership(node.Id, Term.FromFencingToken(work.FencingToken));
             runs.RecordStart(this, leadership);
             var cancelled = new TaskCompletionSource();
-            await using var _ = leadershipLost.Register(cancelled.SetResult);
+            await using var _ = stoppingToken.Register(cancelled.SetResult);
             await cancelled.Task;
             await Observable.Timer(TimeSpan.FromMilliseconds(50));      // cleanup, for which the host must wait
             runs.RecordEnd(leadership);
         }
     }
 
-    private sealed class FailsOnce(ServiceRuns runs, RaftNode node) : ILeaderService
+    private sealed class FailsOnce(ServiceRuns runs, RaftNode node, WorkContext work) : BackgroundService
     {
-        public Task ExecuteAsync(long fencingToken, CancellationToken leadershipLost)
+        protected override Task ExecuteAsync(CancellationToken stoppingToken)
         {
-            var leadership = new Leadership(node.Id, Term.FromFencingToken(fencingToken));
+            var leadership = new Leadership(node.Id, Term.FromFencingToken(work.FencingToken));
             runs.RecordStart(this, leadership);
             return runs.InstanceCount == 1 ? throw new InvalidOperationException("once") : Task.CompletedTask;
         }
     }
 
-    private sealed class FailsToDisposeOnce(ServiceRuns runs, RaftNode node) : ILeaderService, IDisposable
+    private sealed class FailsToDisposeOnce(ServiceRuns runs, RaftNode node, WorkContext work) : BackgroundService
     {
-        public Task ExecuteAsync(long fencingToken, CancellationToken leadershipLost)
+        protected override Task ExecuteAsync(CancellationToken stoppingToken)
         {
-            var leadership = new Leadership(node.Id, Term.FromFencingToken(fencingToken));
+            var leadership = new Leadership(node.Id, Term.FromFencingToken(work.FencingToken));
             runs.RecordStart(this, leadership);
-            return Task.CompletedTask;
+            return runs.InstanceCount == 1 ? throw new FormatException() : Task.CompletedTask;
         }
 
-        public void Dispose()
+        public override void Dispose()
         {
+            base.Dispose();
             if (runs.InstanceCount == 1) throw new InvalidOperationException("still busy");
         }
     }
 
-    private sealed class NeverReturns(ServiceRuns runs, RaftNode node) : ILeaderService
+    private sealed class NeverReturns(ServiceRuns runs, RaftNode node, WorkContext work) : BackgroundService
     {
-        public Task ExecuteAsync(long fencingToken, CancellationToken leadershipLost)
+        protected override Task ExecuteAsync(CancellationToken stoppingToken)
         {
-            var leadership = new Leadership(node.Id, Term.FromFencingToken(fencingToken));
+            var leadership = new Leadership(node.Id, Term.FromFencingToken(work.FencingToken));
             runs.RecordStart(this, leadership);
             return new TaskCompletionSource().Task;
         }

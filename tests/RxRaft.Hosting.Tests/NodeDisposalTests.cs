@@ -3,6 +3,7 @@ using System.Reactive.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace RxRaft.Hosting;
 
@@ -137,9 +138,9 @@ public sealed class NodeDisposalTests
             || record.Message.Contains("has stopped without waiting", StringComparison.Ordinal)
             || record.Message.Contains("did not return within", StringComparison.Ordinal));
 
-    private sealed class DisposesNode(RaftNode node) : ILeaderService
+    private sealed class DisposesNode(RaftNode node) : BackgroundService
     {
-        public async Task ExecuteAsync(long fencingToken, CancellationToken leadershipLost) => await node.DisposeAsync();
+        protected override async Task ExecuteAsync(CancellationToken stoppingToken) => await node.DisposeAsync();
     }
 
     private sealed class DisposingStateMachine : JsonStateMachine<int, int, int>

@@ -115,7 +115,13 @@ public sealed class LeaseKeeper : IDisposable
         var handle = Add(onHeld: _ => changes.OnNext(null), onLost: changes.OnNext);
         handle.Hold(fencingToken: 0);
         var subscription = changes.TakeUntil(reason => reason is not null).Select(reason => (handle, reason)).Subscribe(observer);
-        return new CompositeDisposable(subscription, handle, Disposable.Create(handle.ConfirmRelease));
+        return new CompositeDisposable(subscription, Disposable.Create(CancelToken), handle, Disposable.Create(handle.ConfirmRelease));
+
+        // Nothing renews the lease for work that is still stopping.
+        void CancelToken()
+        {
+            if (!handle.LostSource.IsCancellationRequested) time.CancelLostTokens([handle.LostSource]);
+        }
     });
 
     internal void Remove(LeaseHandle handle)

@@ -29,7 +29,7 @@ public sealed record LeaseTable
     /// <summary>The leader reads all leases several times a second.</summary>
     internal const int MaxLeases = 10_000;
 
-    private const string EndedText = "the cluster has ended it, an operator has revoked it, or a backup was restored";
+    internal const string EndedText = "the cluster has ended it, an operator has revoked it, or a backup was restored";
 
     /// <summary>A check for expiry reads all leases. The pause limits that work.</summary>
     private static readonly TimeSpan CheckPausePerLease = TimeSpan.FromMicroseconds(2);

@@ -10,6 +10,9 @@ internal static class GroupBalancer
     /// <summary>If the node is not removed within this time after all, its members get their shares back.</summary>
     private static readonly TimeSpan DrainTime = TimeSpan.FromSeconds(30);
 
+    /// <summary>A standby may need this long to notice an outage that all share: two rounds of a health check that hangs.</summary>
+    private static readonly TimeSpan HealthyStandbyTime = TimeSpan.FromSeconds(40);
+
     private static readonly TimeSpan AbandonedMemory = TimeSpan.FromHours(1);
 
     /// <summary>So many equal members are compared by the load of their processes. Their ids are random, so it is a fair sample.</summary>
@@ -18,13 +21,17 @@ internal static class GroupBalancer
     public static void Join(this GroupEditor group, MemberReport report, Guid holder, TimeSpan lifetime) =>
         group.SetMember(report.Member.Id, new(report.Value, holder, report.Partitions, ProvenAt: group.Now + lifetime));
 
-    public static void SetReadiness(this GroupEditor group, Guid id, bool hasWork, string? failedCheck)
+    /// <param name="startsOnce">See <see cref="MemberReport.StartsOnce"/>.</param>
+    public static void SetReadiness(this GroupEditor group, Guid id, bool hasWork, string? failedCheck, bool startsOnce)
     {
         if (group.State.Members[id] is var before && (before.HasWork, before.FailedCheck) == (hasWork, failedCheck)) return;
 
-        group.Update(id, member => member with { HasWork = hasWork, FailedCheck = failedCheck });
-        if (hasWork && failedCheck is null) group.Newcomers.Add(id);
-        else group.Evict(id, hasWork ? Revocation.Unhealthy : Revocation.NoWork);
+        var isTolerated = startsOnce && hasWork && failedCheck is not null && group.State.Partitions == 1;
+        var toleratedUntil = isTolerated ? TimeSpan.MaxValue : default(TimeSpan?);
+        group.Update(id, member => member with { HasWork = hasWork, FailedCheck = failedCheck, ToleratedUntil = toleratedUntil });
+        if (!hasWork) group.Evict(id, Revocation.NoWork);
+        else if (failedCheck is null) group.Newcomers.Add(id);
+        else if (!isTolerated) group.EvictUnhealthy(id);
     }
 
     /// <param name="hasDied">False if it has left on request.</param>
@@ -50,11 +57,31 @@ internal static class GroupBalancer
     public static void Balance(this GroupEditor group)
     {
         group.ChooseNumberOfPartitions();
+        if (group.State.GetRecord(0).Home is { } home) group.ReviewTolerance(home);
+        if (group.State.GetRecord(0).Fallback is { } fallback) group.ReviewTolerance(fallback);
         if (group.State.Receivers.IsEmpty) return;
 
         foreach (var number in group.State.Free) group.Place(number, group.ChooseReceiver());
         while (group.State.Receivers.Min is { Standing: MemberStanding.Ready } ready && group.TryFill(ready)) { }
         foreach (var id in group.Newcomers) group.SpreadTo(id);
+    }
+
+    /// <summary>Evicts an unhealthy owner whose process must end for that, but only if another member would do better.</summary>
+    private static void ReviewTolerance(this GroupEditor group, Guid id)
+    {
+        if (group.State.Members[id] is not { ToleratedUntil: { } deadline, Owned: var owned }) return;
+
+        var hasStandby = group.State.Receivers.Take(2).Any(other => other.Id != id && other.Standing == MemberStanding.Ready);
+        var until = hasStandby ? Durations.Min(deadline, group.Now + HealthyStandbyTime) : TimeSpan.MaxValue;
+        if (owned.IsEmpty || until <= group.Now) group.EvictUnhealthy(id);
+        else group.Update(id, member => member with { ToleratedUntil = until });
+    }
+
+    private static void EvictUnhealthy(this GroupEditor group, Guid id)
+    {
+        var member = group.State.Members[id];
+        foreach (var number in member.Owned) group.RecordFailedCheck(number, member.FailedCheck!);
+        group.Evict(id, Revocation.Unhealthy);
     }
 
     /// <summary>Takes away a member's share, and sends home the partitions that were passed to it.</summary>

@@ -25,7 +25,7 @@ internal sealed class GroupEditor(WorkerEditor table, string name, GroupState st
 
     public bool IsJob => name.StartsWith(JobState.GroupPrefix, StringComparison.Ordinal);
 
-    public bool IsService => name.StartsWith(SingletonHost.ServicePrefix, StringComparison.Ordinal);
+    public bool IsService => name.StartsWith(SingletonGroup.Prefix, StringComparison.Ordinal);
 
     /// <summary>False for a job or a singleton service, which stays where it works. Its home is only where it has begun.</summary>
     public bool ReturnsWork => !IsJob && !IsService;

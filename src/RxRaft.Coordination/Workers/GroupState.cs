@@ -57,6 +57,12 @@ internal sealed record GroupState
     [JsonIgnore]
     public bool NeedsOwners => KeptUntil > TimeSpan.Zero || !Votes.IsEmpty;
 
+    /// <summary>The health check that fails at the owner of the only partition, while no other member is healthy; else null.</summary>
+    [JsonIgnore]
+    public string? ToleratedCheck => Partitions == 1 && GetRecord(0).Owner is { } id && Members[id].ToleratedUntil == TimeSpan.MaxValue
+        ? Members[id].FailedCheck
+        : null;
+
     public PartitionRecord GetRecord(int number) => Records.GetValueOrDefault(number) ?? PartitionRecord.Unused;
 
     public IEnumerable<Assignment> GetAssignments(MemberState member) => member.Owned.Select(number => Records[number].Assignment!);
@@ -70,6 +76,7 @@ internal sealed record GroupState
         { Assignment: null or { IsOffer: true } } => PartitionState.Unowned,
         _ when Stuck.Contains(number) => PartitionState.Stuck,
         { KeepsFailing: true } => PartitionState.Failing,
+        _ when ToleratedCheck is not null => PartitionState.Failing,
         { Assignment.Revocation: not null } => PartitionState.Stopping,
         _ => PartitionState.Working,
     };

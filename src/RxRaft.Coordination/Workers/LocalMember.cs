@@ -6,7 +6,8 @@ namespace RxRaft.Hosting;
 
 /// <summary>One member of a group, as its own process knows it.</summary>
 /// <param name="HealthCheck">See <see cref="WorkOptions.HealthCheck"/>.</param>
-internal sealed record LocalMember(MemberKey Key, string Value, int Partitions, string? HealthCheck)
+/// <param name="StartsOnce">See <see cref="MemberReport.StartsOnce"/>.</param>
+internal sealed record LocalMember(MemberKey Key, string Value, int Partitions, string? HealthCheck, bool StartsOnce)
 {
     /// <summary>Null until its health check has answered, and always without one.</summary>
     public bool? IsHealthy { get; init; }
@@ -40,7 +41,8 @@ internal sealed record LocalMember(MemberKey Key, string Value, int Partitions, 
     {
         var awaitsCheck = HealthCheck is not null && IsHealthy is null;
         var hasWork = !awaitsCheck && Works.Values.Any(work => !work.IsEnding);
-        return new(Key, Value, Partitions, hasWork, HasLeft, FailedCheck: IsHealthy is false ? HealthCheck : null);
+        var failedCheck = IsHealthy is false ? HealthCheck : null;
+        return new(Key, Value, Partitions, hasWork, HasLeft, failedCheck) { StartsOnce = StartsOnce };
     }
 
     /// <summary>Describes all work on a partition together. It has made progress only if each work has.</summary>
@@ -73,7 +75,8 @@ internal sealed record LocalMember(MemberKey Key, string Value, int Partitions, 
                     : null)
             .FirstOrDefault(problem => problem is not null)
         ?? (Refusal is null ? null : $"this process cannot join: {Refusal}")
-        ?? (Restriction is MemberStanding.Unhealthy ? ExplainRestriction() : null);
+        ?? (Restriction is MemberStanding.Unhealthy ? ExplainRestriction() : null)
+        ?? (IsHealthy is false ? $"the health check '{HealthCheck}' is unhealthy or does not answer" : null);
 
     /// <returns>Null if it gets its share.</returns>
     public string? ExplainRestriction() => Restriction switch

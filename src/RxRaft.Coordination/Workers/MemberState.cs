@@ -15,6 +15,13 @@ internal sealed record MemberState(string Value, Guid Holder, int Partitions, Ti
     /// <inheritdoc cref="MemberReport.FailedCheck"/>
     public string? FailedCheck { get; init; }
 
+    /// <summary>
+    /// Set while it keeps its partition although its check fails: the time at which it loses that partition, or the maximum while no other
+    /// member is healthy. See <see cref="MemberReport.StartsOnce"/>.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public TimeSpan? ToleratedUntil { get; init; }
+
     /// <summary>The partitions whose home it is.</summary>
     public ImmutableSortedSet<PartitionPlace> Share { get; init; } = [];
 
@@ -39,21 +46,26 @@ internal sealed record MemberState(string Value, Guid Holder, int Partitions, Ti
     /// <summary>The end of its next wait; the maximum if it has none.</summary>
     [JsonIgnore]
     public TimeSpan NextReview => Durations.Min(
-        DrainsUntil == default ? TimeSpan.MaxValue : DrainsUntil,
+        Durations.Min(DrainsUntil == default ? TimeSpan.MaxValue : DrainsUntil, ToleratedUntil ?? TimeSpan.MaxValue),
         Standing == MemberStanding.OtherNumber && !IsProven ? ProvenAt : TimeSpan.MaxValue);
 
     /// <summary>Ends the waits that are over, and derives the standing.</summary>
     /// <param name="partitions">The number under which the group assigns partitions; null while it changes that number.</param>
     public MemberState Review(int? partitions, TimeSpan now)
     {
-        var member = this with { DrainsUntil = DrainsUntil > now ? DrainsUntil : default, IsProven = now >= ProvenAt };
+        var member = this with
+        {
+            DrainsUntil = DrainsUntil > now ? DrainsUntil : default,
+            ToleratedUntil = Share.IsEmpty && Guests.IsEmpty ? null : ToleratedUntil,
+            IsProven = now >= ProvenAt,
+        };
         return member with { Standing = member.GetStanding(partitions) };
     }
 
     private MemberStanding GetStanding(int? partitions) =>
         !HasWork ? MemberStanding.NoWork
         : Partitions != partitions ? MemberStanding.OtherNumber
-        : FailedCheck is not null ? MemberStanding.Unhealthy
+        : FailedCheck is not null && ToleratedUntil is null ? MemberStanding.Unhealthy
         : DrainsUntil != default ? MemberStanding.Draining
         : MemberStanding.Ready;
 }

@@ -101,6 +101,12 @@ public sealed class RaftWorkers : IDisposable
     /// <summary>Leaves all groups, also those that are joined later.</summary>
     internal Task LeaveAllAsync() => Task.WhenAll(Stop().Select(group => group.LeaveForShutdownAsync()));
 
+    /// <summary>Exempts a member from <see cref="LeaveAllAsync"/>. Returns false if that has begun.</summary>
+    internal bool TryKeepThroughShutdown(WorkerGroup group)
+    {
+        lock (gate) return !isStopped && groups.Remove(group);
+    }
+
     private static void Validate(string group, int partitions = 0, string value = "")
     {
         ArgumentNullException.ThrowIfNull(group);

@@ -25,7 +25,7 @@ internal sealed class WorkHealthChecks(IServiceProvider services, RaftProcess pr
     /// <exception cref="InvalidOperationException">No health check has this name.</exception>
     public void Require(string? name)
     {
-        if (name is null) return;
+        if (name is null || verdicts.ContainsKey(name)) return;
 
         var names = services.GetRequiredService<IOptions<HealthCheckServiceOptions>>().Value.Registrations.Select(one => one.Name).ToList();
         if (!names.Contains(name))
@@ -34,16 +34,28 @@ internal sealed class WorkHealthChecks(IServiceProvider services, RaftProcess pr
     }
 
     /// <summary>Emits whether the process is healthy: as soon as that is known, and then at each change.</summary>
-    public IObservable<bool> Observe(string name) => verdicts.GetOrAdd(name, Share);
+    public IObservable<bool> Observe(string name) => verdicts.GetOrAdd(name, one => Share([one]));
 
-    private IObservable<bool> Share(string name)
+    /// <summary>Returns a name for a check that passes if all of these do; null if there are none.</summary>
+    /// <inheritdoc cref="Require" path="/exception"/>
+    public string? Combine(string[] names)
+    {
+        foreach (var name in names) Require(name);
+        if (names is []) return null;
+
+        var combined = string.Join(" or ", names);
+        verdicts.TryAdd(combined, Share(names));
+        return combined;
+    }
+
+    private IObservable<bool> Share(string[] names)
     {
         var latest = new BehaviorSubject<bool?>(null);
         return Observable
             .Create<bool>(observer =>
             {
                 var stop = new CancellationDisposable();
-                _ = process.Work.RunAsync(work: null, () => PollAsync(name, observer, stop.Token));
+                _ = process.Work.RunAsync(work: null, () => PollAsync(names, observer, stop.Token));
                 return stop;
             })
             .StartWith(false)
@@ -57,22 +69,22 @@ internal sealed class WorkHealthChecks(IServiceProvider services, RaftProcess pr
             .Select(verdict => verdict is true);
     }
 
-    private async Task PollAsync(string name, IObserver<bool> observer, CancellationToken stop)
+    private async Task PollAsync(string[] names, IObserver<bool> observer, CancellationToken stop)
     {
         while (!stop.IsCancellationRequested)
         {
-            observer.OnNext(await PassesAsync(name, stop).ConfigureAwait(false));
+            observer.OnNext(await PassesAsync(names, stop).ConfigureAwait(false));
             await Task.Delay(Interval, process.Time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
-    private async Task<bool> PassesAsync(string name, CancellationToken stop)
+    private async Task<bool> PassesAsync(string[] names, CancellationToken stop)
     {
         using var timeout = new CancellationTokenSource(MaxWait, process.Time);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, stop);
         try
         {
-            var check = services.GetRequiredService<HealthCheckService>().CheckHealthAsync(one => one.Name == name, end.Token);
+            var check = services.GetRequiredService<HealthCheckService>().CheckHealthAsync(one => names.Contains(one.Name), end.Token);
             return (await check.WaitAsync(end.Token).ConfigureAwait(false)).Status != HealthStatus.Unhealthy;
         }
         catch (Exception)

@@ -20,8 +20,12 @@ public class WorkOptions
     /// process gives its work up, until the next one that is healthy or degraded. No answer within 15 s counts as unhealthy. If the check
     /// fails in all processes, the work runs nowhere, and that raises an alarm. So does work that it keeps moving. If no check has this
     /// name, <c>Join</c> or the start of the host throws an <see cref="InvalidOperationException"/>.
+    /// <para>A singleton service that starts once is given up only if a standby stays healthy for 40 s meanwhile. Its host stops.</para>
     /// </remarks>
     public string? HealthCheck { get; set; }
+
+    /// <inheritdoc cref="MemberReport.StartsOnce"/>
+    internal bool StartsOnce { get; set; }
 
     internal static T Create<T>(Action<T>? configure) where T : WorkOptions, new()
     {

@@ -46,7 +46,12 @@ internal abstract record WorkerCommand
 /// <param name="HasLeft">Whether it has ended all its work, and leaves.</param>
 /// <param name="FailedCheck">The name of its health check while that is unhealthy; otherwise null.</param>
 internal sealed record MemberReport(
-    MemberKey Member, string Value, int Partitions, bool HasWork, bool HasLeft = false, string? FailedCheck = null);
+    MemberKey Member, string Value, int Partitions, bool HasWork, bool HasLeft = false, string? FailedCheck = null)
+{
+    /// <summary>Whether its process has to end in order to give its work up.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool StartsOnce { get; init; }
+}
 
 /// <summary>The state of the work on one partition at its owner.</summary>
 /// <param name="Token">So a late report cannot release a later ownership (KAFKA-12984).</param>

@@ -21,7 +21,7 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
     internal WorkerGroup(RaftWorkers workers, string name, int partitions, GroupMember self, WorkOptions options)
     {
         (this.workers, services, this.options, Name, Partitions, Self) = (workers, workers.Services, options, name, partitions, self);
-        Left = workers.Runner.Join(name, partitions, self, options.HealthCheck);
+        Left = workers.Runner.Join(name, partitions, self, options.HealthCheck, options.StartsOnce);
     }
 
     /// <summary>The name of the group.</summary>
@@ -84,7 +84,7 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
         {
             var ended = new TaskCompletionSource();
             var added = Add(new(
-                (partition, _, context, stop) =>
+                (partition, context, stop) =>
                     services.RunContinuousAsync(GetId(partition), options, context, () => work(partition, context, stop), stop),
                 failure => ended.SetFromTask(failure is null ? Task.CompletedTask : Task.FromException(failure)),
                 ReportsProgress: options.ProgressTimeout is not null));
@@ -120,9 +120,8 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
                 added.Dispose();
             };
 
-            Task RunAsync(OwnedPartition partition, Func<bool> isHeld, WorkContext context, CancellationToken stop) =>
-                services.RunContinuousAsync(
-                    GetId(partition), options, context, () => forwarder.Run(() => work(partition), context, isHeld, stop), stop);
+            Task RunAsync(OwnedPartition partition, WorkContext context, CancellationToken stop) => services.RunContinuousAsync(
+                GetId(partition), options, context, () => forwarder.Run(() => work(partition), context, context.Lease.IsHeld, stop), stop);
         }));
     }
 

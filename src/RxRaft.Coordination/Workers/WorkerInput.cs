@@ -9,7 +9,8 @@ internal abstract record WorkerInput
 
     public sealed record Tick : WorkerInput;
 
-    public sealed record Joined(Guid Member, string Group, string Value, int Partitions, string? HealthCheck = null) : WorkerInput;
+    public sealed record Joined(
+        Guid Member, string Group, string Value, int Partitions, string? HealthCheck = null, bool StartsOnce = false) : WorkerInput;
 
     public sealed record HealthChanged(Guid Member, bool IsHealthy) : WorkerInput;
 

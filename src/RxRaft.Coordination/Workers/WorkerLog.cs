@@ -59,6 +59,18 @@ internal static partial class WorkerLog
     private static partial void OccurrencesLost(
         this ILogger logger, string job, int count, DateTimeOffset first, DateTimeOffset last, string outcome);
 
+    [LoggerMessage(210, LogLevel.Critical, "{Reason}")]
+    public static partial void ProcessExits(this ILogger logger, string reason);
+
+    [LoggerMessage(211, LogLevel.Error,
+        "The host stops, because the singleton services '{Name}' must end here, and start only once in a process: {Reason}")]
+    public static partial void HostStops(this ILogger logger, Exception? failure, string name, string reason);
+
+    [LoggerMessage(212, LogLevel.Warning,
+        "Another program has singleton services under the name '{Name}', so only one of the two runs its services. This is {Program}; "
+        + "the other is {Other}. Unless a rollout is replacing one by the other, give each its own name in AddSingletonService")]
+    public static partial void NameIsShared(this ILogger logger, string name, string program, string other);
+
     [LoggerMessage(70, LogLevel.Information, "This process has joined the group '{Group}' as {Member}")]
     private static partial void GroupJoined(this ILogger logger, string group, string member);
 

@@ -42,7 +42,7 @@ internal static class WorkerMonitor
     {
         var group = table.Groups[survey.Name];
         var problems = group.GetPartitions()
-            .Select(one => IsIdle(one.State) && survey.IdleSamples >= AlarmSamples ? one
+            .Select(one => (IsIdle(one.State) || group.ToleratedCheck is not null) && survey.IdleSamples >= AlarmSamples ? one
                 : (one.Number, State: NeedsAlarm(group.GetRecord(one.Number)) ? PartitionState.Failing : default))
             .Where(one => one.State != PartitionState.Working)
             .GroupBy(one => one.State, one => one.Number)
@@ -61,6 +61,8 @@ internal static class WorkerMonitor
             return group.Members.Values.Select(member => member.FailedCheck).FirstOrDefault(name => name is not null) is { } check
                 ? $"no owner, and the health check '{check}' is unhealthy: see the workers' logs"
                 : group.IsChanging ? "no owner until all work under the old number of partitions has ended" : "no owner: start a worker";
+        if (group.ToleratedCheck is { } failed)
+            return $"the health check '{failed}' is unhealthy in all replicas, so the work stays where it is: see their logs";
         if (state == PartitionState.Failing)
             return TextFormat.Invariant(
                 $"the work keeps failing since {first.Failure!.SinceDate:u}, last with {first.Failure.Error}: see the workers' logs");
@@ -85,7 +87,7 @@ internal static class WorkerMonitor
                 from name in names
                 let own = table.Groups[name]
                 where own.NeedsOwners
-                let isIdle = own.OwnedCount < own.Partitions || !own.Stuck.IsEmpty
+                let isIdle = own.OwnedCount < own.Partitions || !own.Stuck.IsEmpty || own.ToleratedCheck is not null
                     || own.Records.Values.Any(record => record.Assignment is { IsOffer: true })
                 let isFailing = own.Records.Values.Any(NeedsAlarm)
                 where isIdle || isFailing

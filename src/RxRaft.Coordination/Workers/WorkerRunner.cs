@@ -10,11 +10,11 @@ using System.Threading.Tasks;
 namespace RxRaft.Hosting;
 
 /// <summary>Work that runs on each partition of a member.</summary>
-/// <param name="Run">Gets the partition, a function that says whether the lease is still held, and a token that stops it.</param>
+/// <param name="Run">Gets the partition, the context of the run, and a token that stops it.</param>
 /// <param name="OnEnded">Called once, after the last run: with the reason if the member's node has halted, otherwise with null.</param>
 /// <param name="ReportsProgress">See <see cref="Supervisor.ReportsProgress"/>.</param>
 internal sealed record PartitionWork(
-    Func<OwnedPartition, Func<bool>, WorkContext, CancellationToken, Task> Run, Action<Exception?> OnEnded, bool ReportsProgress);
+    Func<OwnedPartition, WorkContext, CancellationToken, Task> Run, Action<Exception?> OnEnded, bool ReportsProgress);
 
 /// <summary>Carries out what the <see cref="WorkerSchedule"/> of a process decides. Thread-safe.</summary>
 [System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1001", Justification = "Runs may end after the host, and need the runner")]
@@ -43,12 +43,15 @@ internal sealed class WorkerRunner
 
     public WorkerSchedule State => runner.State;
 
+    /// <summary>Whether the application has disposed of its client or node. The end of the lease is no fault then.</summary>
+    public bool IsClientDisposed { get; private set; }
+
     /// <param name="healthCheck">See <see cref="WorkOptions.HealthCheck"/>.</param>
     /// <returns>Emits when the member has left. Fails if its node has halted.</returns>
-    public IObservable<Unit> Join(string group, int partitions, GroupMember member, string? healthCheck = null)
+    public IObservable<Unit> Join(string group, int partitions, GroupMember member, string? healthCheck = null, bool startsOnce = false)
     {
         var left = departures[member.Id] = new();
-        runner.Step(new WorkerInput.Joined(member.Id, group, member.Value, partitions, healthCheck));
+        runner.Step(new WorkerInput.Joined(member.Id, group, member.Value, partitions, healthCheck, startsOnce));
         return left;
     }
 
@@ -97,7 +100,8 @@ internal sealed class WorkerRunner
     /// <summary>A node or client that was disposed only ends the members. One that has halted fails them.</summary>
     private IObservable<WorkerInput> End(Exception reason)
     {
-        if (reason is not ObjectDisposedException { InnerException: null }) failure ??= reason;
+        if (reason is ObjectDisposedException { InnerException: null }) IsClientDisposed = true;
+        else failure ??= reason;
         return Observable.Return(new WorkerInput.Ended());
     }
 
@@ -116,9 +120,14 @@ internal sealed class WorkerRunner
 
     private IObservable<WorkerInput> Observe(int epoch, LeaseId id, LeaseHandle held) => Observable.Create<WorkerInput>(observer => services
         .Observe(WorkersPart.Assignments, id, cause => observer.OnNext(new WorkerInput.ObservationFailed(epoch, ToObstacle(cause))))
-        .Do(view => held.Acknowledge(view.Token))
+        .Do(view =>
+        {
+            if (view.IsRevoked) services.Leases.Step(new LeaseInput.Ended(id.Number, LeaseTable.EndedText));
+            else held.Acknowledge(view.Token);
+        })
+        .Where(view => !view.IsRevoked)
         .Select(WorkerInput (view) => new WorkerInput.Assigned(epoch, view.Members))
-        .Concat(Observable.Return(new WorkerInput.Ended()))
+        .Concat(Observable.Defer(() => End(new ObjectDisposedException(nameof(RaftWorkers)))))
         .Subscribe(observer));
 
     private IObservable<WorkerInput> WatchHealth(Guid member, string check) => departures.TryGetValue(member, out var left)
@@ -145,14 +154,13 @@ internal sealed class WorkerRunner
         var partition = new OwnedPartition(key.Partition, (long)supervisor.Token, new(key.Member, member.Value));
         var name = member.Partitions == 1 ? $"'{member.Key.Group}'" : $"partition {key.Partition} in the group '{member.Key.Group}'";
         var log = services.CreateRunLog(member.Key.Group, name, "the cluster has assigned it here");
-        var run = runs[key] = new(supervisor, (context, stop) => work.Run(partition, IsHeld, context, stop), IsHeld, log);
+        var runLease = new RunLease(() => !held.Lost.IsCancellationRequested, held.LostSource.Token);
+        var run = runs[key] = new(supervisor, (context, stop) => work.Run(partition, context, stop), runLease, log);
 
         // The work may block for ever, so it must not take the threads that its cancellation needs.
         return run.Start(services.Threads.Handlers.Run)
             .Finally(() => runs.TryRemove(KeyValuePair.Create(key, run)))
             .Select(input => new WorkerInput.RunChanged(key, input));
-
-        bool IsHeld() => !held.Lost.IsCancellationRequested;
     }
 
     private IObservable<WorkerInput> Cancel(RunKey key, string reason)

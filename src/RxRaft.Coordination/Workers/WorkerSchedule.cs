@@ -123,8 +123,8 @@ internal sealed record WorkerSchedule : IReducer<WorkerSchedule, WorkerInput, Wo
 
     private Next Join(WorkerInput.Joined input, MonotonicTime now)
     {
-        var (id, group, value, partitions, check) = input;
-        var joined = Set(new(new(group, id), value, partitions, check)).MarkUnsent(id) with { ActiveCount = ActiveCount + 1 };
+        var (id, group, value, partitions, check, startsOnce) = input;
+        var joined = Set(new(new(group, id), value, partitions, check, startsOnce)).MarkUnsent(id) with { ActiveCount = ActiveCount + 1 };
         return Phase == LeasePhase.Ended ? joined.Leave(id, now)
             : check is null ? joined
             : new Next(joined, new WorkerEffect.WatchHealth(id, check));

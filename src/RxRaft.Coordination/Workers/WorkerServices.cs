@@ -58,7 +58,7 @@ internal sealed record WorkerServices(
         };
     }
 
-    private Task TrackAsync(WorkId work, Func<Task> run) => Work.RunAsync(work with { LeaseLifetime = Leases.Lifetime }, run);
+    public Task TrackAsync(WorkId work, Func<Task> run) => Work.RunAsync(work with { LeaseLifetime = Leases.Lifetime }, run);
 
     private void CountFailure(string group)
     {

@@ -182,9 +182,7 @@ internal sealed class WorkerStateMachine(WorkerLimits limits)
         if (member is null && Admit(table, report) is { IsSome: true } problem) return problem;
         if (member is null) table.Edit(name).Join(report, lease.Holder, table.Leases.Entries[lease].Lifetime);
         var failedCheck = report.FailedCheck is null ? null : ForeignNames.Clean(report.FailedCheck);
-        if (failedCheck is not null && member is { FailedCheck: null })
-            foreach (var number in member.Owned) table.Edit(name).RecordFailedCheck(number, failedCheck);
-        table.Edit(name).SetReadiness(id, report.HasWork && report.Partitions > 0, failedCheck);
+        table.Edit(name).SetReadiness(id, report.HasWork && report.Partitions > 0, failedCheck, report.StartsOnce);
         return None;
     }
 

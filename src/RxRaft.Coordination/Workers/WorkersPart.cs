@@ -1,6 +1,7 @@
 using System.Collections.Generic;
 using System.Collections.Immutable;
 using System.Linq;
+using System.Text.Json.Serialization;
 
 namespace RxRaft.Hosting;
 
@@ -101,7 +102,7 @@ internal static class WorkersPart
     {
         MemberStanding.NoWork => "no work",
         MemberStanding.OtherNumber => $"wants {member.Partitions} partitions",
-        MemberStanding.Unhealthy => $"unhealthy: {member.FailedCheck}",
+        _ when member.FailedCheck is not null => $"unhealthy: {member.FailedCheck}",
         MemberStanding.Draining => "draining",
         MemberStanding.Ready => "ready",
         _ => throw Unreachable.Case(member.Standing),
@@ -124,11 +125,15 @@ internal static class WorkersPart
 /// <param name="Members">Only those that own partitions, or get less than their share.</param>
 internal sealed record ProcessView(long Token, ImmutableArray<MemberView> Members)
 {
+    /// <summary>Whether the lease can no longer be renewed. The process then ends it, without waiting for its next renewal.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsRevoked { get; init; }
+
     /// <remarks>After a restore, a process may still hold its old lease. It must not return to the partitions of the backup.</remarks>
     public static ProcessView Of(WorkerTable table, LeaseId lease)
     {
         if (table.Processes.GetValueOrDefault(lease.Holder) is not { } process || process.Lease != lease || !table.Leases.IsOpen(lease))
-            return new(Token: 0, []);
+            return new(Token: 0, []) { IsRevoked = table.Leases.Entries.GetValueOrDefault(lease) is { IsRevoked: true } };
 
         var members =
             from key in process.Members

@@ -33,6 +33,10 @@ internal sealed class SimulatedWorkTracker(VirtualProcess process) : WorkTracker
         }
     }
 
+    public override Task RunRestartableAsync(Type service, ServiceInstance run, CancellationToken stop) => process.Observer is { } observer
+        ? RunAsync(work: null, () => observer.RunRestartableAsync(process, service, run, stop))
+        : base.RunRestartableAsync(service, run, stop);
+
     public override IDisposable? Hold(WorkId work)
     {
         if (process.Observer is not { } observer) return null;

@@ -32,6 +32,9 @@ internal interface IWorkObserver
     /// <param name="failure">Null if it has returned.</param>
     void OnEnded(TrackedWork work, Exception? failure);
 
+    /// <inheritdoc cref="WorkTracker.RunRestartableAsync"/>
+    Task RunRestartableAsync(VirtualProcess process, Type service, ServiceInstance run, CancellationToken stop);
+
     /// <summary>Called when work starts a timer that no jump of the wall clock will shorten.</summary>
     void OnTimerStarted(TrackedWork work, TimeSpan delay);
 

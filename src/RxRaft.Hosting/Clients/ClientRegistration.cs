@@ -2,6 +2,8 @@ using System.Collections.Generic;
 using System.Linq;
 using System.Reactive.Concurrency;
 using System.Reactive.Linq;
+using System.Threading;
+using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
@@ -20,7 +22,7 @@ internal static class ClientRegistration
         if (services.Any(service => !service.IsKeyedService && service.ServiceType == typeof(IRaftClient<TState, TCommand, TResult>)))
             throw new InvalidOperationException(
                 $"The services already contain an IRaftClient<{typeof(TState).Name}, {typeof(TCommand).Name}, {typeof(TResult).Name}>: "
-                + "for one state machine, call only one of AddRaft and AddRaftClient, and only once");
+                + "for one state machine, call only one of AddRaft and AddRaftClient, and only once or always with the same section");
 
         services.AddSingleton(create);
         services.AddSingleton(provider => new RegisteredStateMachine<TState, TCommand, TResult>(getStateMachine(provider)));
@@ -62,7 +64,9 @@ internal static class ClientRegistration
         services.AddSingleton(provider =>
             new RegisteredClient(provider.GetRequiredService<RaftClient<TState, TCommand, TResult>>().Sender));
         services.AddSingleton(provider => new LocalVoter<TState, TCommand, TResult>(addLocalVoter, provider));
-        services.AddOptions<RaftClientOptions>(name).Configure(configure).ValidateOnStart();
+        services.AddOptions<RaftClientOptions>(name).Configure(configure);
+        services.AddSingleton<IHostedService>(provider =>
+            new ValidOptions(provider.GetRequiredService<IOptionsMonitor<RaftClientOptions>>().Get(name)));
         var subject = stateMachine is NoStateMachine ? "Raft client" : $"Raft client of {stateMachine.GetType().Name}";
         services.AddSingleton<IValidateOptions<RaftClientOptions>>(provider =>
             new Validator(name, subject, provider.GetService<IHostEnvironment>()));
@@ -78,6 +82,14 @@ internal static class ClientRegistration
             var version = ClientVersion.Of(stateMachine) with { Parts = [.. parts.Select(getPart => getPart(provider).Support)] };
             return ClientConnector.Connect(provider, options, version);
         }
+    }
+
+    /// <summary>Not <c>ValidateOnStart</c>: a test that removes all hosted services, and uses no client, needs no addresses.</summary>
+    private sealed record ValidOptions(RaftClientOptions Options) : IHostedService
+    {
+        public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 
     private sealed class Validator(string optionsName, string subject, IHostEnvironment? host) : IValidateOptions<RaftClientOptions>

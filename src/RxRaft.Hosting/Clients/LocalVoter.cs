@@ -35,6 +35,8 @@ internal sealed class LocalVoter<TState, TCommand, TResult>(LocalVoter.Setup set
     private readonly Dictionary<string, RaftQuery> queries = [];
     private ServiceProvider? services;
 
+    public bool HasStarted => services is not null;
+
     /// <summary>Starts the node, and returns the options with which the client reaches it.</summary>
     /// <param name="reason">For the warning in the log.</param>
     public RaftClientOptions Start(RaftClientOptions client, string reason)

@@ -10,22 +10,26 @@ using Microsoft.Extensions.Options;
 namespace RxRaft.Hosting;
 
 /// <summary>Runs one leader service while the node is the leader, and stops it before the node transfers leadership.</summary>
+/// <param name="run">Gets the instance of one run, its context, and the token that stops it.</param>
 internal sealed class LeaderServiceHost<T>(
-    RaftHost raft, IServiceScopeFactory scopeFactory, IOptions<RaftOptions> options, ILoggerFactory loggerFactory,
-    IProcessEnvironment process, TimeSpan? progressTimeout)
+    IServiceProvider services, TimeSpan? progressTimeout, Func<T, WorkContext, CancellationToken, Task> run)
     : IHostedService, IDisposable
-    where T : class, ILeaderService
+    where T : class
 {
     private static readonly string ServiceName = typeof(T).Name;
 
-    private readonly ILogger logger = loggerFactory.CreateExceptionSafeLogger(LogMessages.HostingCategory);
+    private readonly RaftHost raft = services.GetRequiredService<RaftHost>();
+    private readonly IServiceScopeFactory scopeFactory = services.GetRequiredService<IServiceScopeFactory>();
+    private readonly IOptions<RaftOptions> options = services.GetRequiredService<IOptions<RaftOptions>>();
+    private readonly ILogger logger = services.GetRequiredService<ILoggerFactory>().CreateExceptionSafeLogger(LogMessages.HostingCategory);
     private readonly CancellationTokenSource stop = new();
     private Task running = Task.CompletedTask;
     private Task? stopped;
 
     public Task StartAsync(CancellationToken cancellationToken)
     {
-        process.Work.Expect(WorkId.OfLeader(ServiceName).Name);
+        services.RequireNotHosted(typeof(T));
+        services.GetRequiredService<IProcessEnvironment>().Work.Expect(WorkId.OfLeader(ServiceName).Name);
         running = RunWhileLeaderAsync();
         raft.StopBeforeTransfer(StopAsync);
         return Task.CompletedTask;
@@ -56,5 +60,5 @@ internal sealed class LeaderServiceHost<T>(
     }
 
     private Task RunOnceAsync(WorkContext context, CancellationToken leadershipLost) =>
-        scopeFactory.RunAsync<T>(service => service.ExecuteAsync(context.FencingToken, leadershipLost), context);
+        scopeFactory.RunAsync<T>(service => run(service, context, leadershipLost), context);
 }

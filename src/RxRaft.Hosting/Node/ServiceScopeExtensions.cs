@@ -20,12 +20,17 @@ internal static class ServiceScopeExtensions
     /// <param name="context">Null for code that is no run of supervised work.</param>
     public static async Task RunAsync<T>(this IServiceScopeFactory scopes, Func<T, Task> run, WorkContext? context = null) where T : notnull
     {
-        var scope = scopes.CreateAsyncScope();
+        var scope = scopes.CreateRunScope(context);
         await using (scope.ConfigureAwait(false))
-        {
-            if (context is not null) scope.ServiceProvider.GetRequiredService<RunScope>().Context = context;
             await run(scope.ServiceProvider.GetRequiredService<T>()).ConfigureAwait(false);
-        }
+    }
+
+    /// <inheritdoc cref="RunAsync" path="/param"/>
+    public static AsyncServiceScope CreateRunScope(this IServiceScopeFactory scopes, WorkContext? context)
+    {
+        var scope = scopes.CreateAsyncScope();
+        if (context is not null) scope.ServiceProvider.GetRequiredService<RunScope>().Context = context;
+        return scope;
     }
 
     private sealed class RunScope

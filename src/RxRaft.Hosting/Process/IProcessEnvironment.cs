@@ -29,6 +29,14 @@ internal interface IProcessEnvironment
 
     /// <summary>Lets the process report a failure when it exits, unless the application has set an exit code.</summary>
     void SetFailureExitCode();
+
+    /// <summary>Whether the process is a test runner. A host must neither end it, nor set its exit code.</summary>
+    bool IsTestRunner { get; }
+
+    /// <summary>Ends the process with the code 1, without any cleanup. Returns at once.</summary>
+    /// <param name="log">Writes the message. It may block.</param>
+    /// <param name="flushTime">The time until the exit, in which loggers can write their queues.</param>
+    void Exit(string message, Action log, TimeSpan flushTime);
 }
 
 /// <summary>The real process.</summary>
@@ -48,6 +56,10 @@ internal sealed class SystemProcess : IProcessEnvironment
     public WorkTracker Work => WorkTracker.None;
 
     public TimeSpan? ShutdownTimeout => null;
+
+    public bool IsTestRunner => ProcessExit.IsTestRunner;
+
+    public void Exit(string message, Action log, TimeSpan flushTime) => ProcessExit.Begin(message, log, flushTime);
 
     public Guid CreateId() => Guid.NewGuid();
 

@@ -15,6 +15,7 @@ internal sealed class LeaderWorkItem
     private readonly LeaderWorkServices services;
     private readonly LeaderWork work;
     private WorkRun? run;
+    private volatile CancellationTokenSource? leaseLost;
     private (string?, string?) reportedProblems;
     private Exception? error;
     private volatile Thread? startingThread;
@@ -65,6 +66,7 @@ internal sealed class LeaderWorkItem
         {
             if (lease is null) runner.Step(new SupervisorInput.Withdrawn());
             else if (!isStopped) runner.Step(new SupervisorInput.Granted(lease.Term.ToFencingToken()));
+            if (lease is null && Interlocked.Exchange(ref leaseLost, null) is { } lost) services.Cancel(lost);
         }
     }
 
@@ -86,7 +88,9 @@ internal sealed class LeaderWorkItem
         }
 
         var term = Term.FromFencingToken((long)runner.State.Token);
-        run = new(runner.State, RunAsync, () => services.Leases.IsHeld(term), services.CreateLog($"{work.Name} in {term}"));
+        var lost = leaseLost = new();
+        var lease = new RunLease(() => services.Leases.IsHeld(term), lost.Token);
+        run = new(runner.State, RunAsync, lease, services.CreateLog($"{work.Name} in {term}"));
         return run.Start(work.Start);
     }
 

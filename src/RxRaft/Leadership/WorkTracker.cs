@@ -1,3 +1,4 @@
+using System.Threading;
 using System.Threading.Tasks;
 
 namespace RxRaft;
@@ -14,10 +15,17 @@ internal class WorkTracker
     /// <param name="work">Null for code that is not the application's.</param>
     public virtual Task RunAsync(WorkId? work, Func<Task> run) => run();
 
+    /// <summary>Runs a service that claims that it can restart. A swarm tries that out.</summary>
+    public virtual Task RunRestartableAsync(Type service, ServiceInstance run, CancellationToken stop) => run(_ => { }, stop);
+
     /// <summary>Announces a lease under which the application works by itself, such as a lock.</summary>
     /// <returns>Announces its release; null if that is of no interest.</returns>
     public virtual IDisposable? Hold(WorkId work) => null;
 }
+
+/// <summary>Creates and starts one instance of a hosted service, and stops it when the token is cancelled.</summary>
+/// <param name="onStarted">Called as code of that instance, with the task of its <c>ExecuteAsync</c>.</param>
+internal delegate Task ServiceInstance(Action<Task> onStarted, CancellationToken stop);
 
 /// <summary>A piece of work, which has the same id in every process.</summary>
 /// <param name="Name">Names the work in the whole cluster.</param>

@@ -9,6 +9,7 @@ namespace RxRaft;
 /// <remarks>In a host, a service that RxRaft runs can inject it.</remarks>
 public sealed class WorkContext
 {
+    private readonly Func<long> getToken;
     private readonly Action<string, Exception>? abort;
     private Action? onFirstProgress;
     private volatile IStopwatch? clock;
@@ -17,13 +18,23 @@ public sealed class WorkContext
 
     /// <summary>Creates a context that reports to nothing, for a unit test of your work.</summary>
     /// <param name="fencingToken">The value of <see cref="FencingToken"/>.</param>
-    public WorkContext(long fencingToken) => FencingToken = fencingToken;
+    public WorkContext(long fencingToken) => getToken = () => fencingToken;
 
-    internal WorkContext(long fencingToken, Action? onFirstProgress, Action<string, Exception> abort) : this(fencingToken) =>
-        (this.onFirstProgress, this.abort) = (onFirstProgress, abort);
+    internal WorkContext(long fencingToken, Action? onFirstProgress, Action<string, Exception> abort)
+        : this(() => fencingToken, onFirstProgress, abort) { }
+
+    /// <summary>Creates the context of a service that is constructed before its run begins.</summary>
+    internal WorkContext(Func<long> getToken, Action? onFirstProgress, Action<string, Exception> abort) =>
+        (this.getToken, this.onFirstProgress, this.abort) = (getToken, onFirstProgress, abort);
 
     /// <summary>The fencing token of this run.</summary>
-    public long FencingToken { get; }
+    /// <exception cref="InvalidOperationException">The service has not started, as in its constructor in a standby.</exception>
+    public long FencingToken => getToken();
+
+    internal RunLease Lease { get; init; } = new(static () => true, CancellationToken.None);
+
+    /// <summary>Returns why the run is cancelled, for the log; null while it is not.</summary>
+    internal Func<string?> GetStopReason { get; init; } = static () => null;
 
     internal bool IsAborted { get; private set; }
 
@@ -59,6 +70,7 @@ public sealed class WorkContext
     {
         if (timeout is not { } limit) return Disposable.Empty;
 
+        Volatile.Write(ref lastProgressTicks, 0);
         var started = clock = timers.StartStopwatch();
         return timers.Schedule(limit, again =>
         {

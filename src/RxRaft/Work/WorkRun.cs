@@ -7,9 +7,8 @@ namespace RxRaft;
 /// <summary>Carries out one run that a <see cref="Supervisor"/> has started. All work under a lease is called here. Thread-safe.</summary>
 /// <param name="supervisor">The state that has started it.</param>
 /// <param name="work">The code of the application. Gets the token that stops it.</param>
-/// <param name="isHeld">Whether the lease is still held. Reads the clock.</param>
 [System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1001", Justification = "The work may use its token for ever")]
-internal sealed class WorkRun(Supervisor supervisor, Func<WorkContext, CancellationToken, Task> work, Func<bool> isHeld, RunLog log)
+internal sealed class WorkRun(Supervisor supervisor, Func<WorkContext, CancellationToken, Task> work, RunLease lease, RunLog log)
 {
     private readonly CancellationTokenSource stop = new();
 
@@ -17,9 +16,10 @@ internal sealed class WorkRun(Supervisor supervisor, Func<WorkContext, Cancellat
     private readonly ReplaySubject<SupervisorInput> inputs = new();
 
     private volatile string? stopReason;
+    private volatile Exception? loggedFailure;
     private bool hasBegun;
 
-    private bool IsStopping => !isHeld() || stopReason is not null;
+    private bool IsStopping => !lease.IsHeld() || stopReason is not null;
 
     /// <summary>Returns what the supervisor must learn of the run. Subscribe once: that starts the run.</summary>
     /// <returns>Completes when the run has ended, and nothing is left to cancel.</returns>
@@ -52,6 +52,7 @@ internal sealed class WorkRun(Supervisor supervisor, Func<WorkContext, Cancellat
         if (IsStopping) return;
 
         stopReason = $"it has failed with {error}";
+        loggedFailure = failure;
         log.Failed(failure, false);
         inputs.OnNext(new SupervisorInput.Aborted(error));
     }
@@ -76,7 +77,7 @@ internal sealed class WorkRun(Supervisor supervisor, Func<WorkContext, Cancellat
         // The start may have waited in a queue, or through a pause of the process.
         if (IsStopping) return new SupervisorInput.Interrupted();
 
-        var context = new WorkContext((long)supervisor.Token, ReportProgress, Abort);
+        var context = new WorkContext((long)supervisor.Token, ReportProgress, Abort) { Lease = lease, GetStopReason = () => stopReason };
         log.Started(context.FencingToken, supervisor.FailureCount);
         try
         {
@@ -88,7 +89,7 @@ internal sealed class WorkRun(Supervisor supervisor, Func<WorkContext, Cancellat
         {
             var isStopping = IsStopping;
             var isInterrupted = isStopping && failure is OperationCanceledException;
-            if (!isInterrupted) log.Failed(failure, isStopping);
+            if (!isInterrupted && failure != loggedFailure) log.Failed(failure, isStopping);
             if (isStopping) log.Ended(stopReason ?? "its lease has ended");
             return isInterrupted ? new SupervisorInput.Interrupted() : new SupervisorInput.Failed(failure.GetType().Name);
         }

@@ -17,7 +17,7 @@ internal sealed class ServiceCluster : IDisposable
     public static readonly NodeId S1 = new(1), S2 = new(2), S3 = new(3);
 
     /// <param name="background">The body of a <see cref="BackgroundService"/>.</param>
-    /// <param name="leader">The body of an <see cref="ILeaderService"/>.</param>
+    /// <param name="leader">The body of a leader service.</param>
     public ServiceCluster(
         Func<ServiceContext, Task>? background = null, Func<ServiceContext, Task>? leader = null, int nodes = 3, ulong seed = 1,
         bool failOnExceptions = true, Action<IServiceCollection>? register = null, double maxClockDrift = 0)
@@ -75,9 +75,9 @@ internal sealed class ServiceCluster : IDisposable
         protected override Task ExecuteAsync(CancellationToken stoppingToken) => run(stoppingToken);
     }
 
-    private sealed class Leader(Func<CancellationToken, Task> run) : ILeaderService
+    private sealed class Leader(Func<CancellationToken, Task> run) : BackgroundService
     {
-        public Task ExecuteAsync(long fencingToken, CancellationToken leadershipLost) => run(leadershipLost);
+        protected override Task ExecuteAsync(CancellationToken stoppingToken) => run(stoppingToken);
     }
 }
 

@@ -209,9 +209,9 @@ public sealed class CheckerTests
         protected override Task ExecuteAsync(CancellationToken stoppingToken) => new TaskCompletionSource().Task;
     }
 
-    private sealed class FailingLeader : ILeaderService
+    private sealed class FailingLeader : BackgroundService
     {
-        public Task ExecuteAsync(long fencingToken, CancellationToken leadershipLost) => throw new IOException();
+        protected override Task ExecuteAsync(CancellationToken stoppingToken) => throw new IOException();
     }
 
     private sealed class Restless(IScheduler scheduler, IServiceProvider services) : BackgroundService

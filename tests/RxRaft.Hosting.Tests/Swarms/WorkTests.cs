@@ -180,13 +180,13 @@ public sealed class WorkTests
         while (await timer.WaitForNextTickAsync()) await step(work);
     }, raft => raft.AddSingletonService<Work>("poller"));
 
-    private sealed class Work(Func<Work, Task> body, TimeProvider time, ILogger<Work> logger) : IScheduledJob, ISingletonService
+    private sealed class Work(Func<Work, Task> body, TimeProvider time, ILogger<Work> logger) : BackgroundService, IScheduledJob
     {
         public TimeProvider Time => time;
 
         public Task ExecuteAsync(JobRun run, CancellationToken cancellationToken) => body(this);
 
-        public Task ExecuteAsync(long fencingToken, CancellationToken cancellationToken) => body(this);
+        protected override Task ExecuteAsync(CancellationToken stoppingToken) => body(this);
 
         public Task DelayAsync(int seconds, CancellationToken stop = default) => Task.Delay(seconds * Second, time, stop);
 

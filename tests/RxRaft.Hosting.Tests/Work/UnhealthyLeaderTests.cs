@@ -3,6 +3,7 @@ using System.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Reactive.Testing;
 using RxRaft.Testing;
 
@@ -109,8 +110,8 @@ public sealed class UnhealthyLeaderTests : IDisposable
 
     private void Advance(double seconds) => cluster.RunFor(TimeSpan.FromSeconds(seconds));
 
-    private sealed class Service(Func<CancellationToken, Task> work) : ILeaderService
+    private sealed class Service(Func<CancellationToken, Task> work) : BackgroundService
     {
-        public Task ExecuteAsync(long fencingToken, CancellationToken leadershipLost) => work(leadershipLost);
+        protected override Task ExecuteAsync(CancellationToken stoppingToken) => work(stoppingToken);
     }
 }

@@ -48,7 +48,8 @@ public sealed class LeaderServiceTests : TaskContract
 public sealed class SingletonServiceTests : TaskContract
 {
     protected override void Register(RaftBuilder raft) =>
-        raft.AddSingletonService<Service>("s", work => work.ProgressTimeout = ProgressTimeout).Services.AddScoped(CreateService);
+        raft.AddSingletonService<Service>("s", work => (work.CanRestart, work.ProgressTimeout) = (true, ProgressTimeout))
+            .Services.AddScoped(CreateService);
 
     protected override Task RunAsync(IServiceProvider services, CancellationToken end) => Task.CompletedTask;
 }
@@ -163,11 +164,9 @@ public abstract class TaskContract : WorkContract
     protected Service CreateService(IServiceProvider services) =>
         new(stop => WorkAsync(services, services.GetRequiredService<WorkContext>().ReportProgress, stop));
 
-    protected sealed class Service(Func<CancellationToken, Task> work) : ILeaderService, ISingletonService
+    protected sealed class Service(Func<CancellationToken, Task> work) : BackgroundService
     {
-        Task ILeaderService.ExecuteAsync(long fencingToken, CancellationToken leadershipLost) => work(leadershipLost);
-
-        Task ISingletonService.ExecuteAsync(long fencingToken, CancellationToken cancellationToken) => work(cancellationToken);
+        protected override Task ExecuteAsync(CancellationToken stoppingToken) => work(stoppingToken);
     }
 }
 

@@ -24,7 +24,7 @@ public sealed class ServiceHealthTests : IDisposable
     public void Service_leaves_a_replica_without_its_database(bool hasHealthCheck, int seconds)
     {
         Action<WorkOptions> configure = hasHealthCheck ? NameHealthCheck : work => work.ProgressTimeout = TimeSpan.FromSeconds(10);
-        foreach (var name in new[] { "a", "b" }) Add(name, raft => raft.AddSingletonService<Poller>("orders", configure));
+        foreach (var name in new[] { "a", "b" }) Add(name, raft => raft.AddSingletonService<Poller>("orders", Restartable(configure)));
         fleet.Advance(30);
 
         cutOff.Add("a");
@@ -38,7 +38,7 @@ public sealed class ServiceHealthTests : IDisposable
     public void Health_check_that_fails_everywhere_raises_the_alarm_and_names_itself()
     {
         cutOff.UnionWith(["a", "b"]);
-        foreach (var name in new[] { "a", "b" }) Add(name, raft => raft.AddSingletonService<Poller>("orders", NameHealthCheck));
+        foreach (var name in new[] { "a", "b" }) Add(name, AddCheckedService);
 
         fleet.Advance(40);
         Assert.Contains("the health check 'database' is unhealthy", fleet.Alarm, StringComparison.Ordinal);
@@ -54,7 +54,8 @@ public sealed class ServiceHealthTests : IDisposable
     {
         cutOff.Add("a");
         Action<WorkOptions> configure = work => work.ProgressTimeout = TimeSpan.FromSeconds(2);
-        void Register(RaftClusterBuilder raft) => raft.AddSingletonService<Poller>("x", configure).AddSingletonService<Poller>("y");
+        void Register(RaftClusterBuilder raft) =>
+            raft.AddSingletonService<Poller>("x", Restartable(configure)).AddSingletonService<Poller>("y", work => work.CanRestart = true);
         foreach (var name in new[] { "a", "b" }) Add(name, Register);
         fleet.Advance(20);
         cutOff.Clear();
@@ -69,7 +70,7 @@ public sealed class ServiceHealthTests : IDisposable
     public void Work_that_its_health_check_passes_around_raises_the_alarm_until_it_makes_progress()
     {
         reportsProgress = false;
-        foreach (var name in new[] { "a", "b" }) Add(name, raft => raft.AddSingletonService<Poller>("orders", NameHealthCheck));
+        foreach (var name in new[] { "a", "b" }) Add(name, AddCheckedService);
         for (var move = 0; move < 5; move++)
         {
             cutOff.Add(starts[^1]);
@@ -87,7 +88,7 @@ public sealed class ServiceHealthTests : IDisposable
     public void Short_outages_of_a_shared_health_check_do_not_add_up_to_an_alarm()
     {
         reportsProgress = false;
-        foreach (var name in "abc") Add($"{name}", raft => raft.AddSingletonService<Poller>("orders", NameHealthCheck));
+        foreach (var name in "abc") Add($"{name}", AddCheckedService);
         for (var outage = 0; outage < 3; outage++)
         {
             cutOff.UnionWith(["a", "b", "c"]);
@@ -119,7 +120,7 @@ public sealed class ServiceHealthTests : IDisposable
     [Fact]
     public void One_unhealthy_result_moves_nothing()
     {
-        foreach (var name in new[] { "a", "b" }) Add(name, raft => raft.AddSingletonService<Poller>("orders", NameHealthCheck));
+        foreach (var name in new[] { "a", "b" }) Add(name, AddCheckedService);
         fleet.Advance(30);
 
         cutOff.Add("a");
@@ -133,7 +134,7 @@ public sealed class ServiceHealthTests : IDisposable
     [Fact]
     public void Health_check_that_hangs_counts_as_unhealthy_until_it_answers_again()
     {
-        Add("a", raft => raft.AddSingletonService<Poller>("orders", NameHealthCheck));
+        Add("a", AddCheckedService);
         fleet.Advance(30);
 
         isCheckHanging = true;
@@ -173,7 +174,7 @@ public sealed class ServiceHealthTests : IDisposable
     public void Replica_is_healthy_soon_after_each_outage_of_the_database()
     {
         SimulatedClient[] replicas =
-            [.. "abc".Select(name => Add($"{name}", raft => raft.AddSingletonService<Poller>("o", NameHealthCheck)))];
+            [.. "abc".Select(name => Add($"{name}", AddCheckedService))];
         for (var outage = 0; outage < 3; outage++)
         {
             cutOff.UnionWith(["a", "b", "c"]);
@@ -191,7 +192,7 @@ public sealed class ServiceHealthTests : IDisposable
         var builder = Host.CreateEmptyApplicationBuilder(new());
         var raft = builder.Services.AddScoped<Poller>(_ => null!)
             .AddRaftClient(options => (options.Cluster, options.Addresses) = ("a", ["127.0.0.1:1"]))
-            .AddSingletonService<Poller>("orders", NameHealthCheck);
+            .AddSingletonService<Poller>("orders", Restartable(NameHealthCheck));
         Assert.Throws<ArgumentOutOfRangeException>(() =>
             raft.AddSingletonService<Poller>("b", work => work.ProgressTimeout = TimeSpan.Zero));
         using var host = builder.Build();
@@ -206,6 +207,15 @@ public sealed class ServiceHealthTests : IDisposable
     }
 
     private static void NameHealthCheck(WorkOptions work) => work.HealthCheck = "database";
+
+    private static void AddCheckedService(RaftClusterBuilder raft) =>
+        raft.AddSingletonService<Poller>("orders", Restartable(NameHealthCheck));
+
+    private static Action<SingletonOptions> Restartable(Action<WorkOptions> configure) => work =>
+    {
+        work.CanRestart = true;
+        configure(work);
+    };
 
     private SimulatedClient Add(string name, Action<RaftClusterBuilder> register)
     {
@@ -223,14 +233,14 @@ public sealed class ServiceHealthTests : IDisposable
     }
 
     private sealed class Poller(ServiceHealthTests test, string process, WorkContext work, TimeProvider time)
-        : ISingletonService, IScheduledJob
+        : BackgroundService, IScheduledJob
     {
-        public async Task ExecuteAsync(long fencingToken, CancellationToken cancellationToken)
+        protected override async Task ExecuteAsync(CancellationToken stoppingToken)
         {
             test.starts.Add(process);
             while (true)
             {
-                await Task.Delay(TimeSpan.FromSeconds(1), time, cancellationToken);
+                await Task.Delay(TimeSpan.FromSeconds(1), time, stoppingToken);
                 if (test.cutOff.Contains(process)) continue;
 
                 test.rounds.Add(process);
@@ -238,6 +248,6 @@ public sealed class ServiceHealthTests : IDisposable
             }
         }
 
-        public Task ExecuteAsync(JobRun run, CancellationToken cancellationToken) => ExecuteAsync(run.FencingToken, cancellationToken);
+        public Task ExecuteAsync(JobRun run, CancellationToken cancellationToken) => ExecuteAsync(cancellationToken);
     }
 }

@@ -90,6 +90,13 @@ internal sealed class WorkerFleet : IDisposable
         Advance(10);
     }
 
+    /// <summary>Revokes the first lease of a worker.</summary>
+    public void Revoke(SimulatedClient worker)
+    {
+        var holder = Cluster.Invoke(worker, own => own.GetRequiredKeyedService<LeaseKeeper>("workers").Holder);
+        Operate(operations => operations.RevokeLeaseAsync("workers", new(holder, 1)));
+    }
+
     public HealthReportEntry GetHealth(SimulatedClient worker) => Cluster
         .Await(Cluster.Invoke(worker, own => own.GetRequiredService<HealthCheckService>().CheckHealthAsync())).Entries["raft-workers"];
 

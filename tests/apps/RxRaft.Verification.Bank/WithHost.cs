@@ -96,9 +96,9 @@ internal static class WithHost
     private static RaftNode<ImmutableDictionary<string, long>, Deposit, long> GetNode(IHost host) =>
         host.Services.GetRequiredService<RaftNode<ImmutableDictionary<string, long>, Deposit, long>>();
 
-    private sealed class Idle : ILeaderService
+    private sealed class Idle : BackgroundService
     {
-        public Task ExecuteAsync(long fencingToken, CancellationToken leadershipLost) =>
-            new TaskCompletionSource().Task.WaitAsync(leadershipLost);
+        protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+            new TaskCompletionSource().Task.WaitAsync(stoppingToken);
     }
 }

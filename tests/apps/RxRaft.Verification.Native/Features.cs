@@ -15,12 +15,12 @@ internal sealed class ReportSender : IOutboxHandler<Booking>
         Console.Out.WriteLineAsync($"Reported {item.Value.Id}");
 }
 
-internal sealed class LeaderWork : ILeaderService
+internal sealed class LeaderWork(WorkContext work) : BackgroundService
 {
-    public Task ExecuteAsync(long fencingToken, CancellationToken leadershipLost)
+    protected override Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        Console.WriteLine($"Leading with the token {fencingToken}");
-        return new TaskCompletionSource().Task.WaitAsync(leadershipLost);
+        Console.WriteLine($"Leading with the token {work.FencingToken}");
+        return new TaskCompletionSource().Task.WaitAsync(stoppingToken);
     }
 }
 

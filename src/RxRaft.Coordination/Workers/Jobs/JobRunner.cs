@@ -118,7 +118,8 @@ internal sealed class JobRunner(
 
         Task arrival = report;
         await arrival.WaitAsync(stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await arrival.WaitAsync(ReportTimeout, process.Time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var timeout = context.Lease.IsHeld() ? ReportTimeout : TimeSpan.Zero;
+        await arrival.WaitAsync(timeout, process.Time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         stop.ThrowIfCancellationRequested();
         return await report.ConfigureAwait(false);
     }

@@ -10,6 +10,7 @@ internal sealed class WorkLog(Site site) : IWorkObserver
     private readonly SeededRandom order = new SeededRandom(site.Swarm.Seed ^ 0x0DE2).Fork();
     private readonly SortedDictionary<string, WorkActivity> activities = new(StringComparer.Ordinal);
     private readonly List<TrackedWork> running = [];
+    private readonly RestartProbe restarts = new(site);
 
     /// <summary>Gets each wait that is about to end, and returns whether it has begun or ended a fault.</summary>
     public Func<TrackedWork, bool> OnWait { get; set; } = _ => false;
@@ -47,8 +48,12 @@ internal sealed class WorkLog(Site site) : IWorkObserver
         else if (failure is not OperationCanceledException) activities[work.Id!.Name].Failures++;
     }
 
+    public Task RunRestartableAsync(VirtualProcess process, Type service, ServiceInstance run, CancellationToken stop) =>
+        restarts.RunAsync(process, service, run, stop);
+
     public void OnTimerStarted(TrackedWork work, TimeSpan delay)
     {
+        restarts.OnTimerStarted(work);
         foreach (var waiting in FindWaiting(work)) activities[waiting.Id!.Name].ExpectWait(Now + delay);
     }
 

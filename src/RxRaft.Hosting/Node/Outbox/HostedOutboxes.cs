@@ -53,7 +53,7 @@ internal sealed class HostedOutboxes(
 }
 
 /// <summary>Runs all outboxes while the node is the leader.</summary>
-internal sealed class OutboxService(HostedOutboxes outboxes) : ILeaderService
+internal sealed class OutboxService(HostedOutboxes outboxes)
 {
     public Task ExecuteAsync(long fencingToken, CancellationToken leadershipLost) =>
         outboxes.RunAsync(Term.FromFencingToken(fencingToken), leadershipLost);

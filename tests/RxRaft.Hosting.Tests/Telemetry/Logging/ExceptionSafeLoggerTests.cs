@@ -58,9 +58,9 @@ public sealed class ExceptionSafeLoggerTests
         public TaskCompletionSource HasRunAgain { get; } = new();
     }
 
-    private sealed class FailsOnce(ServiceState state) : ILeaderService
+    private sealed class FailsOnce(ServiceState state) : BackgroundService
     {
-        public Task ExecuteAsync(long fencingToken, CancellationToken leadershipLost)
+        protected override Task ExecuteAsync(CancellationToken stoppingToken)
         {
             if (++state.Runs == 1) throw new InvalidOperationException("once");
             state.HasRunAgain.TrySetResult();

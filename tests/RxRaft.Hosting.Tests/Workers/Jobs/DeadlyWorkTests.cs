@@ -118,9 +118,9 @@ public sealed class DeadlyWorkTests
     private SimulatedCluster Start(string kind) => new SimulatedCluster(
         SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithServices((node, services) =>
         {
-            var raft = services.AddTransient(own => new Work(this, node, own)).AddRaft(_ => { }).AddWorkers();
+            var raft = services.AddTransient(own => new Work(this, node, own, kind == "service")).AddRaft(_ => { }).AddWorkers();
             if (kind == "job") raft.AddJob<Work>("report", "* * * * *");
-            else if (kind == "service") raft.AddSingletonService<Work>("report");
+            else if (kind == "service") raft.AddSingletonService<Work>("report", work => work.CanRestart = true);
             else services.AddSingleton<IHostedService>(own => own.GetRequiredService<Work>());
         }),
         new TestScheduler()).Start();
@@ -132,16 +132,17 @@ public sealed class DeadlyWorkTests
         deaths.Add(node);
     }
 
-    private sealed class Work(DeadlyWorkTests test, NodeId node, IServiceProvider services)
-        : BackgroundService, IScheduledJob, ISingletonService
+    private sealed class Work(DeadlyWorkTests test, NodeId node, IServiceProvider services, bool isService)
+        : BackgroundService, IScheduledJob
     {
         public Task ExecuteAsync(JobRun run, CancellationToken cancellationToken) =>
             RunAsync(isDeadly: true, context: null, cancellationToken);
 
-        public Task ExecuteAsync(long fencingToken, CancellationToken cancellationToken) =>
-            RunAsync(isDeadly: true, services.GetRequiredService<WorkContext>(), cancellationToken);
+        protected override Task ExecuteAsync(CancellationToken stoppingToken) => isService
+            ? RunAsync(isDeadly: true, services.GetRequiredService<WorkContext>(), stoppingToken)
+            : RunPartitionsAsync(stoppingToken);
 
-        protected override Task ExecuteAsync(CancellationToken stoppingToken) => services.GetRequiredService<RaftWorkers>()
+        private Task RunPartitionsAsync(CancellationToken stoppingToken) => services.GetRequiredService<RaftWorkers>()
             .Join("report", partitions: 6)
             .RunWhileOwnerAsync((partition, context, stop) => RunAsync(isDeadly: partition.Number == 4, context, stop), stoppingToken);
 

@@ -73,15 +73,12 @@ public abstract class JobScenario : IDisposable
         Fleet.Advance(seconds);
     }
 
-    protected sealed class Report(JobScenario test, string process, TimeProvider time) : IScheduledJob, ISingletonService
+    protected sealed class Report(JobScenario test, string process, TimeProvider time) : IScheduledJob
     {
         public Task ExecuteAsync(JobRun run, CancellationToken cancellationToken)
         {
             test.Starts.Add((process, run));
             return test.Work(process, time, cancellationToken);
         }
-
-        public Task ExecuteAsync(long fencingToken, CancellationToken cancellationToken) =>
-            ExecuteAsync(new JobRun(default, fencingToken), cancellationToken);
     }
 }

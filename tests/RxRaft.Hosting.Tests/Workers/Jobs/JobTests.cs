@@ -118,24 +118,12 @@ public sealed class JobTests : JobScenario
     }
 
     [Fact]
-    public void Singleton_service_runs_in_one_live_process()
-    {
-        foreach (var name in new[] { "a", "b" }) Add(name, raft => raft.AddSingletonService<Report>("report"));
-        Assert.Single(Starts);
-
-        Cluster.Kill(Owner);
-        Fleet.Advance(12);
-        Assert.Equal(["a", "b"], Starts.Select(start => start.Process));
-        Assert.True(Starts[1].Run.FencingToken > Starts[0].Run.FencingToken);
-    }
-
-    [Fact]
     public void Mistakes_fail_at_the_registration()
     {
         var raft = new ServiceCollection().AddRaftClient(_ => { }).AddJob<Report>("report", "@daily").AddWorkers();
 
         Assert.Throws<ArgumentException>("name", () => raft.AddJob<Report>("report", "@hourly"));
-        Assert.Throws<ArgumentException>("name", () => raft.AddSingletonService<Report>("a/b"));
+        Assert.Throws<ArgumentException>("name", () => raft.AddJob<Report>("a/b", "@hourly"));
         Assert.Throws<ArgumentException>("cron", () => raft.AddJob<Report>("0 3 * * *", "swapped"));
         Assert.Throws<ArgumentException>("configure", () => raft.AddJob<Report>("b", "@daily", configure: job => job.MaxAttempts = 0));
         Assert.Contains("before any job", Assert.Throws<InvalidOperationException>(() => raft.AddWorkers(new())).Message);

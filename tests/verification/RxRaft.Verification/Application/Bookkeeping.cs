@@ -3,6 +3,7 @@ using System.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using RxRaft.Hosting;
 
 namespace RxRaft.Verification.Application;
@@ -55,7 +56,8 @@ internal sealed class Bookkeeping(Shop shop)
         shop.Register((process, raft) =>
         {
             raft.AddWorkers().Services.AddScoped(CreateRuns);
-            if (shop.HasWork(process)) raft.AddJob<Runs>(Closing, "*/10 * * * * *").AddSingletonService<Runs>(Sweeper);
+            if (shop.HasWork(process))
+                raft.AddJob<Runs>(Closing, "*/10 * * * * *").AddSingletonService<Runs>(Sweeper, work => work.CanRestart = true);
         });
         shop.AddJob(_ => true, ObserveAsync);
         shop.AddJob(process => process.IsNode, job => job.RepeatAsync(2, end => SteerAsync(job, end)));
@@ -201,11 +203,11 @@ internal sealed class Bookkeeping(Shop shop)
         Weight = 3,
     };
 
-    private sealed class Runs(Bookkeeping owner, Job job, WorkContext context) : IScheduledJob, ISingletonService
+    private sealed class Runs(Bookkeeping owner, Job job, WorkContext context) : BackgroundService, IScheduledJob
     {
         public Task ExecuteAsync(JobRun run, CancellationToken cancellationToken) => owner.CloseAsync(job, run, cancellationToken);
 
-        public Task ExecuteAsync(long fencingToken, CancellationToken cancellationToken) =>
-            owner.Store.RunAsync(new(job, Sweeper, fencingToken, cancellationToken) { IsSupervised = true, Context = context });
+        protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+            owner.Store.RunAsync(new(job, Sweeper, context.FencingToken, stoppingToken) { IsSupervised = true, Context = context });
     }
 }

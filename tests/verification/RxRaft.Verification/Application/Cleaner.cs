@@ -3,12 +3,13 @@ using System.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using RxRaft.Hosting;
 
 namespace RxRaft.Verification.Application;
 
 /// <summary>Leader work, as in guides/leader-work.md.</summary>
-internal sealed class Cleaner(Shop shop, IServiceProvider services, WorkContext context, Cleaner.Attempts attempts) : ILeaderService
+internal sealed class Cleaner(Shop shop, IServiceProvider services, WorkContext context, Cleaner.Attempts attempts) : BackgroundService
 {
     private const string Resource = "the cleanup";
 
@@ -45,12 +46,12 @@ internal sealed class Cleaner(Shop shop, IServiceProvider services, WorkContext 
         bool IsOverdue(Work work) => work is { Resource: Resource, HasOverrun: true } && !store.WasPaused(work.Job.Process);
     }
 
-    public async Task ExecuteAsync(long fencingToken, CancellationToken leadershipLost)
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        var job = new Job(shop, services, leadershipLost);
+        var job = new Job(shop, services, stoppingToken);
         try
         {
-            var work = new Work(job, Resource, fencingToken, leadershipLost) { IsSupervised = true, Context = context };
+            var work = new Work(job, Resource, context.FencingToken, stoppingToken) { IsSupervised = true, Context = context };
             await shop.Store.RunAsync(work, maxStopSeconds: 0);
             if (work.HasOverrun) attempts.Overruns.Add((job, shop.Swarm.Now));
             await shop.Store.CleanUpAsync(work);

@@ -3,6 +3,7 @@ using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
 using RxRaft.Hosting;
 
 namespace RxRaft.Verification.Application;
@@ -50,9 +51,16 @@ internal sealed class Exports(Swarm swarm)
     public void AddAsSingleton()
     {
         style = (Style)swarm.Random.NextInt(4);
+
+        // The other styles would stop their hosts for as long as the partner is down, as they should.
+        var canRestart = style != Style.CatchesWithHealthCheck || swarm.Random.NextBool(0.5);
         AddReplicas(raft => raft
             .AddSingletonService<Export>("export", work =>
-                (work.ProgressTimeout, work.HealthCheck) = (ProgressTimeout, style == Style.CatchesWithHealthCheck ? Partner : null))
+            {
+                work.CanRestart = canRestart;
+                work.ProgressTimeout = ProgressTimeout;
+                work.HealthCheck = style == Style.CatchesWithHealthCheck ? Partner : null;
+            })
             .Services.AddHealthChecks().AddCheck(Partner, CheckPartner));
         AddRules("a service");
         swarm.With(CreateFault(Deadly));
@@ -116,15 +124,15 @@ internal sealed class Exports(Swarm swarm)
     }
 
     private sealed class Export(Exports exports, SwarmProcess process, WorkContext work, TimeProvider time)
-        : ILeaderService, ISingletonService, IScheduledJob
+        : BackgroundService, IScheduledJob
     {
-        public async Task ExecuteAsync(long fencingToken, CancellationToken stop)
+        protected override async Task ExecuteAsync(CancellationToken stoppingToken)
         {
             while (true)
             {
                 try
                 {
-                    await exports.CallPartnerAsync(process, time, stop);
+                    await exports.CallPartnerAsync(process, time, stoppingToken);
                     if (exports.style is Style.ThrowsAndReports or Style.CatchesAndReports) work.ReportProgress();
                 }
                 catch (IOException) when (exports.style is Style.CatchesAndReports or Style.CatchesWithHealthCheck)

@@ -32,9 +32,9 @@ internal sealed record SmallApp(Swarm Swarm, bool IsRight, bool Yields)
     }
 
     public void AddLeaderWork(Func<Call, Task> work) =>
-        Swarm.WithNodes(services => services.AddSingleton(work).AddRaft(_ => { }).AddLeaderService<Service>());
+        Swarm.WithNodes(services => services.AddSingleton(work).AddRaft(_ => { }).AddLeaderService<OwnedService>());
 
-    public void AddSingleton(Func<Call, Task> work) => AddReplicas(work, raft => raft.AddSingletonService<Service>("work"));
+    public void AddSingleton(Func<Call, Task> work) => AddReplicas(work, raft => raft.AddSingletonService<OwnedService>("work"));
 
     public void AddNightlyJob(Func<Call, Task> work) => AddReplicas(work, raft => raft.AddJob<Service>("work", "0 3 * * *"));
 
@@ -68,11 +68,13 @@ internal sealed record SmallApp(Swarm Swarm, bool IsRight, bool Yields)
         .WithNodes(services => services.AddRaft(_ => { }).AddWorkers())
         .WithClients(3, services => register(services.AddSingleton(work).AddRaftClient(_ => { })));
 
-    private sealed class Service(IServiceProvider services, Func<Call, Task> work)
-        : BackgroundService, ILeaderService, ISingletonService, IScheduledJob
+    private sealed class OwnedService(IServiceProvider services, Func<Call, Task> work, WorkContext context) : BackgroundService
     {
-        public Task ExecuteAsync(long fencingToken, CancellationToken stop) => work(new(services, fencingToken, stop));
+        protected override Task ExecuteAsync(CancellationToken stoppingToken) => work(new(services, context.FencingToken, stoppingToken));
+    }
 
+    private sealed class Service(IServiceProvider services, Func<Call, Task> work) : BackgroundService, IScheduledJob
+    {
         public Task ExecuteAsync(JobRun run, CancellationToken cancellationToken) =>
             work(new(services, run.FencingToken, cancellationToken) { Occurrence = run.Occurrence });
 

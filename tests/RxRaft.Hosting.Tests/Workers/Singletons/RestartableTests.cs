@@ -8,8 +8,8 @@ using RxRaft.Testing;
 
 namespace RxRaft.Hosting;
 
-/// <summary>A hosted service that was not written for RxRaft runs in one process at a time.</summary>
-public sealed class HostedSingletonTests : IDisposable
+/// <summary>A hosted service with <c>CanRestart</c> has a new instance for each run, in one process at a time.</summary>
+public sealed class RestartableTests : IDisposable
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
@@ -17,7 +17,7 @@ public sealed class HostedSingletonTests : IDisposable
     private readonly List<string> rounds = [], events = [];
     private string? brokenStep;
 
-    public static TheoryData<string> Kinds => [nameof(Poller), nameof(Ticker), nameof(Subscriber), nameof(Adapter)];
+    public static TheoryData<string> Kinds => [nameof(Poller), nameof(Ticker), nameof(Subscriber)];
 
     public void Dispose() => fleet.Dispose();
 
@@ -114,7 +114,7 @@ public sealed class HostedSingletonTests : IDisposable
     [Fact]
     public void Work_that_outlasts_its_StopAsync_is_not_started_again()
     {
-        Add("a", nameof(Deaf), work => work.ProgressTimeout = 5 * Second);
+        Add("a", nameof(Deaf), progressTimeout: 5 * Second);
 
         fleet.Advance(90);
         Assert.Equal(["start", "stop has returned"], events);
@@ -150,21 +150,11 @@ public sealed class HostedSingletonTests : IDisposable
         Assert.Contains("remove AddSingleton<Idle>", Assert.Throws<InvalidOperationException>(host.Start).Message);
     }
 
-    [Fact]
-    public void Type_that_is_no_service_is_refused_at_once()
-    {
-        var raft = new ServiceCollection().AddRaftClient(_ => { });
-
-        var refusal = Assert.Throws<ArgumentException>(() => raft.AddSingletonService<Uri>("a"));
-
-        Assert.Contains("derive it from BackgroundService", refusal.Message);
-    }
-
     private static HostApplicationBuilder CreateBuilder()
     {
         var builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Services.AddRaftClient(options => (options.Cluster, options.Addresses) = ("a", ["127.0.0.1:1"]))
-            .AddSingletonService<Idle>("idle");
+            .AddSingletonService<Idle>("idle", work => work.CanRestart = true);
         return builder;
     }
 
@@ -177,8 +167,9 @@ public sealed class HostedSingletonTests : IDisposable
         return string.Concat(rounds.Distinct().Order());
     }
 
-    private SimulatedClient Add(string name, string kind, Action<WorkOptions>? configure = null)
+    private SimulatedClient Add(string name, string kind, TimeSpan? progressTimeout = null)
     {
+        Action<SingletonOptions> configure = work => (work.CanRestart, work.ProgressTimeout) = (true, progressTimeout);
         var client = fleet.Cluster.AddClient(name, services =>
         {
             var raft = services.AddSingleton(new Replica(this, name)).AddRaftClient(_ => { }).AddWorkers();
@@ -188,7 +179,6 @@ public sealed class HostedSingletonTests : IDisposable
                 nameof(Poller) => raft.AddSingletonService<Poller>("orders", configure),
                 nameof(Ticker) => raft.AddSingletonService<Ticker>("orders", configure),
                 nameof(Subscriber) => raft.AddSingletonService<Subscriber>("orders", configure),
-                nameof(Adapter) => raft.AddSingletonService<Adapter>("orders", configure),
                 nameof(Drainer) => raft.AddSingletonService<Drainer>("orders", configure),
                 nameof(Phases) => raft.AddSingletonService<Phases>("orders", configure),
                 _ => raft.AddSingletonService<Deaf>("orders", configure),
@@ -198,7 +188,7 @@ public sealed class HostedSingletonTests : IDisposable
         return client;
     }
 
-    private sealed class Replica(HostedSingletonTests test, string name)
+    private sealed class Replica(RestartableTests test, string name)
     {
         public void Work()
         {
@@ -233,7 +223,7 @@ public sealed class HostedSingletonTests : IDisposable
         }
     }
 
-    private class Ticker(Replica replica, TimeProvider time) : IHostedService
+    private sealed class Ticker(Replica replica, TimeProvider time) : IHostedService
     {
         private ITimer? timer;
 
@@ -244,12 +234,6 @@ public sealed class HostedSingletonTests : IDisposable
         }
 
         public Task StopAsync(CancellationToken cancellationToken) => timer!.DisposeAsync().AsTask();
-    }
-
-    /// <summary>The obvious way to give a hosted service the interface of RxRaft.</summary>
-    private sealed class Adapter(Replica replica, TimeProvider time) : Ticker(replica, time), ISingletonService
-    {
-        public Task ExecuteAsync(long fencingToken, CancellationToken cancellationToken) => StartAsync(cancellationToken);
     }
 
     /// <summary>Returns at once, as the consumers of most message queues do.</summary>

@@ -1,0 +1,44 @@
+using System.Threading;
+using System.Threading.Tasks;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace RxRaft.Hosting;
+
+/// <summary>Keeps a process in a group with one partition, whose owner runs a job.</summary>
+internal sealed class JobHost<T>(IServiceProvider services, string group, JobSchedule schedule, JobOptions options) : IHostedService
+    where T : IScheduledJob
+{
+    private readonly RaftWorkers workers = services.GetRequiredService<RaftWorkers>();
+    private readonly IServiceScopeFactory scopes = services.GetRequiredService<IServiceScopeFactory>();
+
+    /// <remarks>It joins after all hosted services have started, because one of them may migrate the database, or fail.</remarks>
+    public Task StartAsync(CancellationToken cancellationToken)
+    {
+        workers.Services.HealthChecks.Require(options.HealthCheck);
+        workers.Services.Work.Expect(group);
+        var process = services.GetRequiredService<IProcessEnvironment>();
+        var runner = new JobRunner(group, schedule, JobDefinition.Create(schedule, options), RunAttemptAsync, workers.Services, process);
+        runner.Open();
+        services.GetRequiredService<IHostApplicationLifetime>().ApplicationStarted.Register(() => Join(runner));
+        return Task.CompletedTask;
+    }
+
+    /// <remarks>The workers leave all their groups by themselves.</remarks>
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    private void Join(JobRunner runner)
+    {
+        var timeout = services.GetShutdownTimeout();
+        var gracePeriod = timeout == Timeout.InfiniteTimeSpan ? options.GracePeriod : Durations.Min(options.GracePeriod, timeout / 3 * 2);
+        var member = workers.Join(group, partitions: 1, configure: own => own.HealthCheck = options.HealthCheck);
+        member.FinishWork = shutdownTimeout => runner.CloseAsync(gracePeriod, shutdownTimeout);
+        member.Add(new(RunAsync, OnEnded: _ => { }, ReportsProgress: true));
+
+        Task RunAsync(OwnedPartition owned, WorkContext context, CancellationToken stop) =>
+            workers.Services.Work.RunAsync(work: null, () => runner.RunAsync(owned, context, stop));
+    }
+
+    private Task RunAttemptAsync(JobRun run, WorkContext context, CancellationToken stop) =>
+        workers.Services.RunAsync(new(group), options, context, () => scopes.RunAsync<T>(job => job.ExecuteAsync(run, stop), context));
+}

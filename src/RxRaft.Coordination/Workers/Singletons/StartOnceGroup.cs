@@ -1,0 +1,199 @@
+using System.Collections.Generic;
+using System.Linq;
+using System.Reactive.Concurrency;
+using System.Reactive.Disposables;
+using System.Threading;
+using System.Threading.Tasks;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
+
+namespace RxRaft.Hosting;
+
+/// <summary>Singleton services that start once in a process. Only the end of that process is known to end their work.</summary>
+/// <remarks>
+/// So their ownership lasts as long as the host. If the work has to move, the host stops. If the lease is lost, there is no time for that,
+/// and the process exits. Thread-safe.
+/// </remarks>
+[System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1001", Justification = "The services may use their tokens for ever")]
+internal sealed class StartOnceGroup(IServiceProvider provider, string name) : SingletonGroup(provider, name)
+{
+    /// <summary>A successor waits for this long. Its predecessor needs a moment from the disposal of its host to its exit.</summary>
+    private static readonly TimeSpan ExitTime = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>A host that has stopped, but is not disposed within this time, hands its work over anyway.</summary>
+    private static readonly TimeSpan DisposalTime = TimeSpan.FromSeconds(10);
+
+    private static readonly TimeSpan MaxFlushTime = TimeSpan.FromMilliseconds(100);
+
+    private static readonly HostPhase[] StartPhases = [HostPhase.Starting, HostPhase.Start, HostPhase.Started];
+
+    private readonly Lock gate = new();
+    private readonly List<StartOnceService> services = [];
+    private readonly TaskCompletionSource startEnded = new(), released = new();
+    private readonly CancellationTokenSource leaseLost = new(), startAborted = new();
+    private readonly bool isTestRunner = provider.GetRequiredService<IProcessEnvironment>().IsTestRunner;
+
+    /// <summary>No other process can take over then. A lost lease, as at a breakpoint, means nothing.</summary>
+    private readonly bool hasLocalCluster = provider.GetRequiredService<WorkerRegistration>().Builder.HasLocalCluster(provider);
+
+    /// <summary>Null in a standby.</summary>
+    private volatile WorkContext? run;
+
+    /// <summary>Whether the host or the process is ending. Nothing starts any more, and no further cause is reported.</summary>
+    private bool isClosed;
+
+    private int progressCount;
+
+    public long FencingToken => run?.FencingToken ?? throw new InvalidOperationException(
+        "A singleton service is constructed in every replica, and has no fencing token yet: read it in StartAsync or ExecuteAsync");
+
+    public CancellationToken LeaseLost => leaseLost.Token;
+
+    public bool StopsAtException { get; } = provider.GetRequiredService<IOptions<HostOptions>>().Value
+        .BackgroundServiceExceptionBehavior == BackgroundServiceExceptionBehavior.StopHost;
+
+    private bool HasReturned => startEnded.Task.IsCompleted && services.TrueForAll(service => service.ExecuteTask.IsCompleted);
+
+    /// <summary>Counts the first progress of a service. That of one must not hide the failures of another.</summary>
+    public void CountProgress()
+    {
+        if (Interlocked.Increment(ref progressCount) == services.Count) run?.ReportProgress();
+    }
+
+    /// <summary>Stops the host. The cluster counts the failure, so that a series of them gets a backoff and an alarm.</summary>
+    public void Fail(string error, Exception failure)
+    {
+        if (!TryClose()) return;
+
+        run!.Abort(error, failure);
+        StopHost($"they have failed with {error}", run.Lease.IsHeld() ? null : failure);
+    }
+
+    /// <summary>Prevents the start, or cancels it as a host does that is stopped during its own start.</summary>
+    /// <returns>Completes when no service is starting.</returns>
+    public Task Close()
+    {
+        TryClose();
+        if (run is null || startEnded.Task.IsCompleted) return Task.CompletedTask;
+
+        CancelElsewhere(startAborted);
+        return startEnded.Task;
+    }
+
+    /// <summary>Lets a successor start. While a service still runs, that must wait for the end of this process and of its lease.</summary>
+    public Task ReleaseAsync()
+    {
+        _ = Close();
+        if (run is null || hasLocalCluster) return Task.CompletedTask;
+
+        var left = Member!.DisposeAsync().AsTask();
+        released.TrySetResult();
+        return HasReturned ? left : Task.CompletedTask;
+    }
+
+    protected override IProxyTarget CreateTarget(SingletonRegistration added)
+    {
+        services.Add(new(this, added, Services.GetRequiredService<IServiceScopeFactory>()));
+        return services[^1];
+    }
+
+    protected override IEnumerable<PartitionWork> CreateWork() =>
+        [new((_, context, stop) => RunAsync(context, stop), OnEnded: _ => { }, services.All(one => one.ProgressTimeout is not null))];
+
+    private async Task RunAsync(WorkContext context, CancellationToken stop)
+    {
+        if (!hasLocalCluster) await Task.Delay(ExitTime, Process.Time, stop).ConfigureAwait(false);
+        if (!context.Lease.IsHeld()) return;
+
+        var isFirst = TryActivate(context);
+        if (isFirst && hasLocalCluster) _ = StartAsync();
+        if (isFirst && !hasLocalCluster) await Workers.Services.TrackAsync(Id, () => OwnAsync(context, stop)).ContinueInline();
+        else await Task.Delay(Timeout.InfiniteTimeSpan, Process.Time, stop).ConfigureAwait(false);
+    }
+
+    private bool TryActivate(WorkContext context)
+    {
+        lock (gate)
+        {
+            if (isClosed || run is not null || Lifetime.ApplicationStopping.IsCancellationRequested) return false;
+            if (!hasLocalCluster && !Workers.TryKeepThroughShutdown(Member!)) return false;
+
+            run = context;
+            if (!hasLocalCluster) Workers.Services.Host?.IsStopDeferred = true;
+            return true;
+        }
+    }
+
+    /// <summary>Returns whether the caller is the first to end the host.</summary>
+    private bool TryClose()
+    {
+        lock (gate) return !Interlocked.Exchange(ref isClosed, true) && !Lifetime.ApplicationStopping.IsCancellationRequested;
+    }
+
+    private async Task OwnAsync(WorkContext context, CancellationToken stop)
+    {
+        var timers = Workers.Services.Scheduler;
+        using var loss = context.Lease.Lost.Register(OnLeaseLost);
+        using var move = stop.Register(() =>
+        {
+            if (context.Lease.IsHeld() && TryClose()) StopHost(context.GetStopReason()!);
+        });
+        using var stopped = Lifetime.ApplicationStopped.Register(() => timers.Schedule(DisposalTime, () => _ = ReleaseAsync()));
+        using var deadlines = new CompositeDisposable(services.Select(one => one.Context.RequireProgress(one.ProgressTimeout, timers)));
+
+        await StartAsync().ContinueInline();
+        await released.Task.ContinueInline();
+        await Task.WhenAll(services.Select(service => service.ExecuteTask)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private async Task StartAsync()
+    {
+        // Never disposed, because a BackgroundService links its stoppingToken to the token of its start.
+        var interruption = CancellationTokenSource.CreateLinkedTokenSource(leaseLost.Token, startAborted.Token);
+        try
+        {
+            foreach (var phase in StartPhases)
+                foreach (var service in services)
+                    await service.StartAsync(phase, interruption.Token).ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            Fail(failure.GetType().Name, failure);
+        }
+
+        startEnded.SetResult();
+    }
+
+    /// <remarks>This runs on the thread that has noticed the loss. It needs neither the thread pool nor code of the application.</remarks>
+    private void OnLeaseLost()
+    {
+        var isFirst = TryClose();
+        if (!isTestRunner && !released.Task.IsCompleted && !Workers.Runner.IsClientDisposed) Exit();
+        else if (isFirst) StopHost("this process has lost its lease");
+        CancelElsewhere(leaseLost);
+        Workers.Runner.Stop();      // a new lease would start other work, and keep the successor waiting
+    }
+
+    private void Exit()
+    {
+        var message = $"This process exits, because it has lost the lease of its singleton services '{Name}', which must not run beside "
+            + "their successor. The voters were out of reach, the process was paused, or the lease was revoked. Start the process again";
+        var flushTime = Durations.Min(Workers.Services.Leases.Lifetime / 100, MaxFlushTime);
+        Process.Exit(message, () => Workers.Services.Logger.ProcessExits(message), flushTime);
+    }
+
+    /// <param name="failure">One that the run has not logged.</param>
+    private void StopHost(string reason, Exception? failure = null)
+    {
+        if (!isTestRunner) Process.SetFailureExitCode();
+        Workers.Services.Threads.Run(() =>
+        {
+            Workers.Services.Logger.HostStops(failure, Name, reason);
+            Lifetime.StopApplication();
+        });
+    }
+
+    private void CancelElsewhere(CancellationTokenSource source) =>
+        Workers.Services.Threads.Run(() => LostTokens.CancelAndIgnoreFailures(source));
+}
