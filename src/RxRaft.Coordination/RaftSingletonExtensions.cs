@@ -28,8 +28,8 @@ public static class RaftSingletonExtensions
     /// If a library has added the type as a hosted service before, this call takes that registration over.
     /// <para>
     /// The start of the host throws an <see cref="InvalidOperationException"/> if the type would also run as a plain hosted service, if the
-    /// services of one name differ in <c>CanRestart</c>, or if a voter has not set that option. This calls <c>AddWorkers</c>, which every
-    /// node needs too.
+    /// services of one name differ in <c>CanRestart</c>, or if a process with a node has not set that option. This calls
+    /// <c>AddWorkers</c>, which every node needs too.
     /// </para>
     /// </remarks>
     public static RaftClusterBuilder AddSingletonService<[DynamicallyAccessedMembers(PublicConstructors)] T>(

@@ -107,6 +107,8 @@ internal sealed class SimulatedApplication : IProcessEnvironment, IDisposable
     /// <remarks>The real exit code belongs to the test.</remarks>
     public void SetFailureExitCode() { }
 
+    public void EnforceFailureExitCode() { }
+
     public void Exit(string message, Action log, TimeSpan flushTime)
     {
         log();

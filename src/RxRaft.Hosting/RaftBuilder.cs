@@ -27,8 +27,9 @@ public class RaftBuilder : RaftClusterBuilder
     /// <exception cref="ArgumentOutOfRangeException">The timeout is out of range.</exception>
     /// <remarks>
     /// It starts when the node gets the leader's lease. Its tokens are cancelled when that lease ends, and so before it starts on another
-    /// node, provided that clocks drift at most by <see cref="ProtocolOptions.ClockDriftBound"/>. At a shutdown, it can finish its work in
-    /// <c>StopAsync</c> for <see cref="RaftOptions.LeadershipTransferTimeout"/>. Inject <see cref="WorkContext"/> for the fencing token.
+    /// node, unless the process is paused or clocks drift beyond <see cref="ProtocolOptions.ClockDriftBound"/>. At a shutdown, it can
+    /// finish its work in <c>StopAsync</c> while the node leads, for at most <see cref="RaftOptions.LeadershipTransferTimeout"/>.
+    /// Inject <see cref="WorkContext"/> for the fencing token.
     /// <para>
     /// An exception is logged, and a new instance starts after 1 s, 2 s, 4 s, 8 s and then every 10 s. The host continues. After 30 s the
     /// node raises <c>LeaderWorkFailing</c>, and stays the leader. For a service that should move when it fails, or that can start only

@@ -5,7 +5,8 @@ public static class WorkerAlarms
 {
     /// <summary>
     /// Partitions of the named group of workers have had no owner, have hung, or have failed without progress, for 30 s. Or they wait
-    /// because at least three of their owners in a row have died.
+    /// because at least three of their owners in a row have died. Or a singleton service still runs, but its health check fails in all
+    /// replicas.
     /// </summary>
     /// <remarks>
     /// Start a worker, or remove the cause that the logs of the workers name. If work hangs, restart the named process, or end its lease

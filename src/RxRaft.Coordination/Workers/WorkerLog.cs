@@ -66,6 +66,13 @@ internal static partial class WorkerLog
         "The host stops, because the singleton services '{Name}' must end here, and start only once in a process: {Reason}")]
     public static partial void HostStops(this ILogger logger, Exception? failure, string name, string reason);
 
+    [LoggerMessage(213, LogLevel.Information,
+        "This replica is a standby for the singleton services '{Name}', until the cluster chooses it. Their health check is: {Check}")]
+    public static partial void StandsBy(this ILogger logger, string name, string check);
+
+    [LoggerMessage(214, LogLevel.Warning, "The start of {Service} has not returned for 30 s. Later singleton services wait for it")]
+    public static partial void StartIsSlow(this ILogger logger, string service);
+
     [LoggerMessage(212, LogLevel.Warning,
         "Another program has singleton services under the name '{Name}', so only one of the two runs its services. This is {Program}; "
         + "the other is {Other}. Unless a rollout is replacing one by the other, give each its own name in AddSingletonService")]
@@ -80,7 +87,7 @@ internal static partial class WorkerLog
     [LoggerMessage(72, LogLevel.Error, "This process cannot join {Groups}, and keeps trying: {Problem}")]
     private static partial void JoinRefused(this ILogger logger, string groups, string problem);
 
-    [LoggerMessage(73, LogLevel.Warning, "This process has lost its lease, and stops its workers, jobs and singleton services: {Reason}")]
+    [LoggerMessage(73, LogLevel.Warning, "This process has lost its lease, and with it any work that it owns: {Reason}")]
     private static partial void MemberLeaseLost(this ILogger logger, string reason);
 
     [LoggerMessage(75, LogLevel.Warning, "The work on partition {Partition} of '{Group}' does not end: pass its token to every call")]

@@ -50,5 +50,5 @@ internal static class ServiceRegistrations
 
     private static InvalidOperationException CreateHostedFailure(Type type) => new(
         $"{type.Name} should run in one process, but it is also a hosted service of every process: remove AddHostedService<{type.Name}>. "
-        + "If a library adds it, call AddSingletonService after that library, without CanRestart");
+        + "If a library adds it, call AddSingletonService after that library, with CanRestart = false");
 }

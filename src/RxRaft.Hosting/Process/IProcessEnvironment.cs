@@ -30,6 +30,9 @@ internal interface IProcessEnvironment
     /// <summary>Lets the process report a failure when it exits, unless the application has set an exit code.</summary>
     void SetFailureExitCode();
 
+    /// <summary>Like <see cref="SetFailureExitCode"/>, but it also replaces a 0 that <c>Main</c> returns.</summary>
+    void EnforceFailureExitCode();
+
     /// <summary>Whether the process is a test runner. A host must neither end it, nor set its exit code.</summary>
     bool IsTestRunner { get; }
 
@@ -64,6 +67,8 @@ internal sealed class SystemProcess : IProcessEnvironment
     public Guid CreateId() => Guid.NewGuid();
 
     public IScheduler CreateLeaseScheduler(string threadName) => new LeaseScheduler(threadName);
+
+    public void EnforceFailureExitCode() => AppDomain.CurrentDomain.ProcessExit += (_, _) => SetFailureExitCode();
 
     public void SetFailureExitCode()
     {

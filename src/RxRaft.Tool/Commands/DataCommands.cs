@@ -28,7 +28,7 @@ internal static class DataCommands
     {
         var part = new Argument<string>("part") { Description = "Such as locks or workers." };
         var lease = new Argument<string>("lease") { Description = "From the column LEASE of rxraft parts." };
-        return new Command("revoke", "Revoke one lock, or the lease of a process with all its partitions and jobs.") { part, lease }
+        return new Command("revoke", "Revoke one lock, or the lease of a process. One with a singleton service may exit.") { part, lease }
             .WithConnectionOptions().WithAction(async (input, output, cancellationToken) =>
             {
                 using var client = input.Connect();

@@ -177,16 +177,22 @@ public sealed class WorkTests
     private static Swarm WithLoop(Swarm swarm, int seconds, Func<Work, Task> step) => With(swarm, async work =>
     {
         using var timer = new PeriodicTimer(seconds * Second, work.Time);
-        while (await timer.WaitForNextTickAsync()) await step(work);
-    }, raft => raft.AddSingletonService<Work>("poller"));
+        while (await timer.WaitForNextTickAsync(work.Stop)) await step(work);
+    }, raft => raft.AddSingletonService<Work>("poller", work => work.CanRestart = true));
 
     private sealed class Work(Func<Work, Task> body, TimeProvider time, ILogger<Work> logger) : BackgroundService, IScheduledJob
     {
         public TimeProvider Time => time;
 
+        public CancellationToken Stop { get; private set; }
+
         public Task ExecuteAsync(JobRun run, CancellationToken cancellationToken) => body(this);
 
-        protected override Task ExecuteAsync(CancellationToken stoppingToken) => body(this);
+        protected override Task ExecuteAsync(CancellationToken stoppingToken)
+        {
+            Stop = stoppingToken;
+            return body(this);
+        }
 
         public Task DelayAsync(int seconds, CancellationToken stop = default) => Task.Delay(seconds * Second, time, stop);
 

@@ -48,6 +48,7 @@ internal abstract class SingletonGroup(IServiceProvider services, string name)
         Process.Work.Expect(Id.Name);
         Lifetime.ApplicationStarted.Register(() =>
         {
+            Workers.Services.Logger.StandsBy(name, check ?? "none");
             Member = Workers.Join(Id.Name, partitions: 1, program, Configure);
             foreach (var work in CreateWork()) Member.Add(work);
             WarnOfOtherProgram(Member);

@@ -30,6 +30,9 @@ internal sealed class SingletonGroups(IServiceProvider services, RaftWorkers wor
         Validate(added);
 
         var name = added.Name ?? services.GetRequiredService<IHostEnvironment>().ApplicationName;
+        if (WorkerStateMachine.FindProblem(SingletonGroup.Prefix + name, partitions: 1, value: "").Case is string problem)
+            throw new InvalidOperationException($"Pass a name to AddSingletonService: that of the application does not fit. {problem}");
+
         if (!groups.TryGetValue(name, out var group))
             group = groups[name] = added.CanRestart ? new RestartableGroup(services, name) : new StartOnceGroup(services, name);
         return group.Add(added);

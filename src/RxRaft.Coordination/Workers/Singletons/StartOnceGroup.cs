@@ -18,11 +18,16 @@ namespace RxRaft.Hosting;
 [System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1001", Justification = "The services may use their tokens for ever")]
 internal sealed class StartOnceGroup(IServiceProvider provider, string name) : SingletonGroup(provider, name)
 {
+    private const string LeaseLoss =
+        "it has lost its lease. The voters were out of reach, the process was paused, or the lease was revoked";
+
     /// <summary>A successor waits for this long. Its predecessor needs a moment from the disposal of its host to its exit.</summary>
     private static readonly TimeSpan ExitTime = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>A host that has stopped, but is not disposed within this time, hands its work over anyway.</summary>
-    private static readonly TimeSpan DisposalTime = TimeSpan.FromSeconds(10);
+    /// <summary>A host gets this long beyond its shutdown timeout. Then its process exits, so that the work continues elsewhere.</summary>
+    private static readonly TimeSpan DisposalTime = TimeSpan.FromSeconds(30);
+
+    private static readonly TimeSpan SlowStart = TimeSpan.FromSeconds(30);
 
     private static readonly TimeSpan MaxFlushTime = TimeSpan.FromMilliseconds(100);
 
@@ -32,6 +37,8 @@ internal sealed class StartOnceGroup(IServiceProvider provider, string name) : S
     private readonly List<StartOnceService> services = [];
     private readonly TaskCompletionSource startEnded = new(), released = new();
     private readonly CancellationTokenSource leaseLost = new(), startAborted = new();
+    private readonly CompositeDisposable progressTimeouts = [];
+    private readonly TimeSpan shutdownTimeout = provider.GetShutdownTimeout();
     private readonly bool isTestRunner = provider.GetRequiredService<IProcessEnvironment>().IsTestRunner;
 
     /// <summary>No other process can take over then. A lost lease, as at a breakpoint, means nothing.</summary>
@@ -43,6 +50,7 @@ internal sealed class StartOnceGroup(IServiceProvider provider, string name) : S
     /// <summary>Whether the host or the process is ending. Nothing starts any more, and no further cause is reported.</summary>
     private bool isClosed;
 
+    private bool isExiting;
     private int progressCount;
 
     public long FencingToken => run?.FencingToken ?? throw new InvalidOperationException(
@@ -133,14 +141,16 @@ internal sealed class StartOnceGroup(IServiceProvider provider, string name) : S
 
     private async Task OwnAsync(WorkContext context, CancellationToken stop)
     {
-        var timers = Workers.Services.Scheduler;
         using var loss = context.Lease.Lost.Register(OnLeaseLost);
         using var move = stop.Register(() =>
         {
             if (context.Lease.IsHeld() && TryClose()) StopHost(context.GetStopReason()!);
         });
-        using var stopped = Lifetime.ApplicationStopped.Register(() => timers.Schedule(DisposalTime, () => _ = ReleaseAsync()));
-        using var deadlines = new CompositeDisposable(services.Select(one => one.Context.RequireProgress(one.ProgressTimeout, timers)));
+        using var stopping = Lifetime.ApplicationStopping.Register(() => _ = LimitShutdownAsync(() => released.Task.IsCompleted));
+
+        // A test often stops a host, and disposes of it only at its end.
+        using var stopped = isTestRunner ? Lifetime.ApplicationStopped.Register(() => _ = ReleaseAsync()) : default;
+        using var timeouts = progressTimeouts;
 
         await StartAsync().ContinueInline();
         await released.Task.ContinueInline();
@@ -155,7 +165,7 @@ internal sealed class StartOnceGroup(IServiceProvider provider, string name) : S
         {
             foreach (var phase in StartPhases)
                 foreach (var service in services)
-                    await service.StartAsync(phase, interruption.Token).ConfigureAwait(false);
+                    await StartAsync(service, phase, interruption.Token).ConfigureAwait(false);
         }
         catch (Exception failure)
         {
@@ -165,20 +175,40 @@ internal sealed class StartOnceGroup(IServiceProvider provider, string name) : S
         startEnded.SetResult();
     }
 
+    private async Task StartAsync(StartOnceService service, HostPhase phase, CancellationToken interruption)
+    {
+        var workers = Workers.Services;
+        if (phase == HostPhase.Start && !hasLocalCluster)
+            progressTimeouts.Add(service.Context.RequireProgress(service.ProgressTimeout, workers.Scheduler));
+
+        using var timer = workers.Scheduler.Schedule(SlowStart, () => workers.Threads.Run(() => workers.Logger.StartIsSlow(service.Name)));
+        await service.StartAsync(phase, interruption).ConfigureAwait(false);
+    }
+
     /// <remarks>This runs on the thread that has noticed the loss. It needs neither the thread pool nor code of the application.</remarks>
     private void OnLeaseLost()
     {
         var isFirst = TryClose();
-        if (!isTestRunner && !released.Task.IsCompleted && !Workers.Runner.IsClientDisposed) Exit();
+        if (!isTestRunner && !released.Task.IsCompleted && !Workers.Runner.IsClientDisposed) Exit(LeaseLoss);
         else if (isFirst) StopHost("this process has lost its lease");
         CancelElsewhere(leaseLost);
         Workers.Runner.Stop();      // a new lease would start other work, and keep the successor waiting
     }
 
-    private void Exit()
+    private async Task LimitShutdownAsync(Func<bool> hasEnded)
     {
-        var message = $"This process exits, because it has lost the lease of its singleton services '{Name}', which must not run beside "
-            + "their successor. The voters were out of reach, the process was paused, or the lease was revoked. Start the process again";
+        if (isTestRunner || hasLocalCluster || shutdownTimeout == Timeout.InfiniteTimeSpan) return;
+
+        var limit = shutdownTimeout + DisposalTime;
+        await Task.Delay(limit, Process.Time).ConfigureAwait(false);
+        if (!hasEnded()) Exit($"its host has not ended within {limit}. Find what blocks the shutdown, or raise ShutdownTimeout");
+    }
+
+    private void Exit(string reason)
+    {
+        if (Interlocked.Exchange(ref isExiting, true)) return;
+
+        var message = $"This process exits, so that its singleton services '{Name}' do not run beside their successor: {reason}";
         var flushTime = Durations.Min(Workers.Services.Leases.Lifetime / 100, MaxFlushTime);
         Process.Exit(message, () => Workers.Services.Logger.ProcessExits(message), flushTime);
     }
@@ -186,7 +216,8 @@ internal sealed class StartOnceGroup(IServiceProvider provider, string name) : S
     /// <param name="failure">One that the run has not logged.</param>
     private void StopHost(string reason, Exception? failure = null)
     {
-        if (!isTestRunner) Process.SetFailureExitCode();
+        if (!isTestRunner) Process.EnforceFailureExitCode();
+        _ = LimitShutdownAsync(hasEnded: () => false);      // no supervisor has asked for this stop, so none would enforce it
         Workers.Services.Threads.Run(() =>
         {
             Workers.Services.Logger.HostStops(failure, Name, reason);

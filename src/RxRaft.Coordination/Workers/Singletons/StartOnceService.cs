@@ -22,6 +22,8 @@ internal sealed class StartOnceService : IProxyTarget, IAsyncDisposable
         instance = registration.Resolve(scope.ServiceProvider);
     }
 
+    public string Name => instance.GetType().Name;
+
     public WorkContext Context { get; }
 
     public TimeSpan? ProgressTimeout { get; }

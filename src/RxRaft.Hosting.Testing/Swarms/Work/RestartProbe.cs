@@ -6,30 +6,44 @@ namespace RxRaft.Testing;
 /// </remarks>
 internal sealed class RestartProbe(Site site)
 {
-    private const string Rule = "a service with CanRestart can restart";
+    private const string Rule = "a service with CanRestart can restart", Advice = "close nothing that it has injected";
 
     private static readonly TimeSpan RunTime = TimeSpan.FromSeconds(2);
 
+    /// <summary>A shared client may still finish what the instance has given to it.</summary>
+    private static readonly TimeSpan FlushTime = TimeSpan.FromSeconds(3);
+
     private readonly HashSet<Type> probed = [];
     private readonly HashSet<(VirtualProcess, Type)> begun = [];
+    private readonly Dictionary<(VirtualProcess, Type), string> secondFailures = [];
     private readonly Dictionary<TrackedWork, (Type Service, TimeSpan At)> stopped = [];
 
     public async Task RunAsync(VirtualProcess process, Type service, ServiceInstance run, CancellationToken stop)
     {
         // If a fault interrupts the probe, the next process repeats it.
         if (!probed.Contains(service) && begun.Add((process, service))) await ProbeAsync(process, service, run, stop);
-        await run(_ => { }, stop);
+
+        secondFailures.Remove((process, service), out var earlier);
+        var start = site.Cluster.Now;
+        try
+        {
+            await run(_ => { }, stop);
+        }
+        catch (InvalidOperationException failure) when (failure.Message == earlier && site.Cluster.Now - start <= RunTime)
+        {
+            Fail(service, $"fails from its second start on, with {RunTrace.Format(failure)}: {Advice}");
+            throw;
+        }
     }
 
     public void OnTimerStarted(TrackedWork work)
     {
-        if (stopped.TryGetValue(work, out var instance) && site.Cluster.Now > instance.At)
+        if (stopped.TryGetValue(work, out var instance) && site.Cluster.Now > instance.At + FlushTime)
             Fail(instance.Service, $"still works in {work.Process.Name} after it was stopped and disposed: end all that it has started");
     }
 
     private async Task ProbeAsync(VirtualProcess process, Type service, ServiceInstance run, CancellationToken stop)
     {
-        const string Advice = "close nothing that it has injected";
         var first = await RunBrieflyAsync(process, run, stop);
         try
         {
@@ -40,7 +54,7 @@ internal sealed class RestartProbe(Site site)
         }
         catch (InvalidOperationException failure)       // as for an object that is disposed, closed or already started
         {
-            Fail(service, $"fails at its second start with {RunTrace.Format(failure)}: {Advice}");
+            secondFailures[(process, service)] = failure.Message;       // one such failure may be chance
             throw;
         }
     }

@@ -100,7 +100,7 @@ internal static partial class LogMessages
     [LoggerMessage(14, LogLevel.Information, "The work of {Work} has ended in this process, because {Reason}")]
     private static partial void WorkEnded(this ILogger logger, string work, string reason);
 
-    [LoggerMessage(15, LogLevel.Error, "The work of {Work} has failed, and starts again")]
+    [LoggerMessage(15, LogLevel.Error, "The work of {Work} has failed, and will be tried again")]
     private static partial void WorkFailed(this ILogger logger, Exception failure, string work);
 
     [LoggerMessage(74, LogLevel.Warning, "The work of {Work} has failed while it was being stopped")]

@@ -61,7 +61,8 @@ public sealed class StartOnceTests : IDisposable
     [Theory, InlineData("cut"), InlineData("revoke"), InlineData("stop, cut"), InlineData("stop, revoke")]
     public void Process_without_its_lease_exits_before_the_successor_starts(string faults)
     {
-        var active = Add("a", raft => raft.AddSingletonService<First>().Services.AddHostedService<SlowStop>());
+        var active = Add("a", raft => raft.AddSingletonService<First>().Services
+            .AddHostedService(own => new Slow(own.GetRequiredService<TimeProvider>(), StopSeconds: 25)));
         Add("b");
         if (faults.StartsWith("stop", StringComparison.Ordinal)) Cluster.Stop(active);
         if (faults.EndsWith("cut", StringComparison.Ordinal)) Cluster.Isolate(active);
@@ -84,6 +85,33 @@ public sealed class StartOnceTests : IDisposable
 
         Assert.Equal("ab", Starts);
         Assert.True(tokens[1] > tokens[0]);
+    }
+
+    [Theory, InlineData(50, false), InlineData(1000, true)]
+    public void Successor_waits_for_a_slow_disposal_but_not_for_one_that_hangs(int seconds, bool exits)
+    {
+        var active = Add("a", raft => raft.AddSingletonService<First>().Services
+            .AddHostedService(own => new Slow(own.GetRequiredService<TimeProvider>(), DisposalSeconds: seconds)));
+        Add("b");
+
+        Cluster.Stop(active);
+        Assert.True(Cluster.TryRunUntil(_ => Starts == "ab", TimeSpan.FromSeconds(73)));
+
+        Assert.False(Cluster.IsRunning(active));
+        Assert.Equal(exits, log.Exists(line => line.Level == "Critical"));
+    }
+
+    [Fact]
+    public void Slow_start_is_logged_and_does_not_use_up_the_progress_timeout_of_the_next_service()
+    {
+        var only = Add("a", raft => raft.AddSingletonService<Slow>()
+            .AddSingletonService<First>(work => work.ProgressTimeout = TimeSpan.FromSeconds(3)).Services
+            .AddScoped(own => new Slow(own.GetRequiredService<TimeProvider>(), StartSeconds: 35)));
+
+        fleet.Advance(45);
+
+        Assert.Equal(("a", true), (Starts, Cluster.IsRunning(only)));
+        Assert.Single(log, line => line.Message.StartsWith("The start of Slow", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -319,10 +347,15 @@ public sealed class StartOnceTests : IDisposable
 
     private sealed class Plain(Replica replica, TimeProvider time) : Recorder(replica, time);
 
-    private sealed class SlowStop(TimeProvider time) : IHostedService
+    private sealed record Slow(TimeProvider Time, int StartSeconds = 0, int StopSeconds = 0, int DisposalSeconds = 0)
+        : IHostedService, IAsyncDisposable
     {
-        public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+        public Task StartAsync(CancellationToken cancellationToken) => WaitAsync(StartSeconds, cancellationToken);
 
-        public Task StopAsync(CancellationToken cancellationToken) => Task.Delay(TimeSpan.FromSeconds(25), time, cancellationToken);
+        public Task StopAsync(CancellationToken cancellationToken) => WaitAsync(StopSeconds, cancellationToken);
+
+        public ValueTask DisposeAsync() => new(WaitAsync(DisposalSeconds, CancellationToken.None));
+
+        private Task WaitAsync(int seconds, CancellationToken stop) => Task.Delay(TimeSpan.FromSeconds(seconds), Time, stop);
     }
 }
