@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace RxRaft.Verification.Service;
 
-/// <summary>As <c>--Version</c> selects: a replicated ledger behind HTTP, a <see cref="Worker"/> or a <see cref="Silo"/>.</summary>
+/// <summary>As <c>--Version</c> selects: a ledger, a <see cref="Worker"/>, <see cref="Singletons"/> or a <see cref="Silo"/>.</summary>
 /// <remarks>Stops when its standard input ends.</remarks>
 internal static class Program
 {
@@ -21,6 +21,7 @@ internal static class Program
             "1" => Build(builder, new LedgerV1(Thawed.Wait)),
             "2" => Build(builder, new LedgerV2(Thawed.Wait)),
             "worker" => Worker.Build(builder),
+            "singletons" => Singletons.Build(builder),
             _ => Silo.Build(builder),
         };
         app.MapHealthChecks("/live", new() { Predicate = check => check.Tags.Contains("live") });

@@ -16,6 +16,7 @@ internal static class CommandLine
         Application.SystemCommand.Create(),
         Mistakes.MistakesCommand.Create(),
         Workers.WorkersCommand.Create(),
+        Workers.SingletonsCommand.Create(),
         DeployCommand.Create(),
         OrdersCommand.Create(),
         DrillsCommand.Create(),

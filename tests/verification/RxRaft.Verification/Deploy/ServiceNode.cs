@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Generic;
 using System.IO;
 using System.Linq;
@@ -35,6 +36,9 @@ internal sealed class ServiceNode(int id, string program, string directory) : ID
 
     /// <summary>The output of all processes of this node so far.</summary>
     public IReadOnlyCollection<string> Log => [.. processes.SelectMany(process => process.GetLines())];
+
+    /// <summary>The lines that the current process has written to standard error.</summary>
+    public ConcurrentQueue<string> Errors { get; private set; } = [];
 
     /// <summary>Null while the process runs.</summary>
     public int? ExitCode => processes is [.., { Exited: { IsCompleted: true } exit }] ? exit.Result : null;
@@ -89,13 +93,18 @@ internal sealed class ServiceNode(int id, string program, string directory) : ID
         SendAsync($"/bookings?key={bookingId}", $$"""{"$type":"{{type}}","id":"{{bookingId}}","euros":{{euros}}}""");
 
     /// <summary>Sends a GET request, or a POST request if there is a body.</summary>
-    public async Task<ServiceAnswer> SendAsync(string path, string? body = null)
+    public Task<ServiceAnswer> SendAsync(string path, string? body = null) =>
+        SendAsync(body is null ? HttpMethod.Get : HttpMethod.Post, path, body);
+
+    /// <param name="token">The <see cref="Token"/>, for a request of an operator.</param>
+    public async Task<ServiceAnswer> SendAsync(HttpMethod method, string path, string? body = null, string? token = null)
     {
+        using var request = new HttpRequestMessage(method, path);
+        if (body is not null) request.Content = new StringContent(body, Encoding.UTF8, "application/json");
+        if (token is not null) request.Headers.Authorization = new("Bearer", token);
         try
         {
-            using var response = await (body is null
-                ? client.GetAsync(path)
-                : client.PostAsync(path, new StringContent(body, Encoding.UTF8, "application/json")));
+            using var response = await client.SendAsync(request);
             return new((int)response.StatusCode, await response.Content.ReadAsStringAsync());
         }
         catch (Exception failure) when (failure is HttpRequestException or TaskCanceledException or SocketException)
@@ -125,6 +134,8 @@ internal sealed class ServiceNode(int id, string program, string directory) : ID
             .. settings.Select(setting => $"--{setting}"),
         ];
         var command = NativeProgram is null ? Programs.Dotnet([program, .. arguments]) : Programs.Create(NativeProgram, arguments);
+        Errors = [];
+        command = command.WithStandardErrorPipe(CliWrap.PipeTarget.ToDelegate(Errors.Enqueue));
         processes.Add(new(command.WithWorkingDirectory(Path.GetDirectoryName(program)!)));
     }
 }

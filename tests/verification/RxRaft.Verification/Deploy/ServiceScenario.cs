@@ -94,6 +94,9 @@ internal abstract class ServiceScenario(IReadOnlyList<ServiceNode> nodes, TimeSp
         foreach (var node in running) await WaitForAnswerAsync(node, "/ready", 200, "^Healthy$");
     }
 
+    protected Task WaitUntilAsync(string description, Func<bool> condition) =>
+        WaitUntilAsync(description, () => Task.FromResult(condition()));
+
     protected Task WaitUntilAsync(string description, Func<Task<bool>> condition) => WaitUntilAsync(() => description, condition);
 
     protected async Task WaitUntilAsync(Func<string> describe, Func<Task<bool>> condition)

@@ -70,11 +70,23 @@ internal sealed class Firewall : IDisposable
             return known.GetValueOrDefault(ports, true);        // it is closed, and may have been the victim's
         }
 
+        private List<string?> ReadOpenFiles()
+        {
+            try
+            {
+                return [.. new DirectoryInfo($"/proc/{victim}/fd").EnumerateFileSystemInfos().Select(file => file.LinkTarget)];
+            }
+            catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+            {
+                return [];      // the victim has exited
+            }
+        }
+
         private void ReadTables()
         {
             var lines = SocketTables.Where(File.Exists).SelectMany(File.ReadLines)
                 .Where(line => line.Contains(Established, StringComparison.Ordinal)).ToList();
-            var files = new DirectoryInfo($"/proc/{victim}/fd").EnumerateFileSystemInfos().Select(file => file.LinkTarget).ToHashSet();
+            var files = ReadOpenFiles();
             foreach (var columns in lines.Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries)))
                 known[(ParsePort(columns[1]), ParsePort(columns[2]))] = files.Contains($"socket:[{columns[9]}]");
         }

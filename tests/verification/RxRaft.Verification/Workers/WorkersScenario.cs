@@ -181,9 +181,6 @@ internal sealed class WorkersScenario(ServiceNode[] voters, ServiceNode[] client
         return holder!;
     }
 
-    private Task WaitUntilAsync(string description, Func<bool> condition) =>
-        WaitUntilAsync(description, () => Task.FromResult(condition()));
-
     private async Task ChangeSettingsAsync(PeriodicTimer timer)
     {
         for (var turn = 0; await timer.WaitForNextTickAsync(); turn++)
