@@ -14,6 +14,15 @@ namespace RxRaft.DistributedLock;
 public sealed class HostingTests
 {
     [Fact]
+    public void Each_module_may_add_the_locks_but_only_the_first_with_options()
+    {
+        var raft = new ServiceCollection().AddRaftClient(_ => { }).AddLocks(new()).AddLocks();
+
+        Assert.Single(raft.Services, service => service.ServiceType == typeof(RaftLockProvider));
+        Assert.Throws<InvalidOperationException>(() => raft.AddLocks(new()));
+    }
+
+    [Fact]
     public async Task Holder_and_waiter_outside_the_group_outlive_a_restart_of_each_voter()
     {
         using var hosts = new LockHosts(voters: 3);

@@ -32,7 +32,7 @@ public sealed class ProcessExitTests : IDisposable
         voter.Kill();
 
         Assert.Equal(1, await replica.WaitForExit());
-        Assert.Single(errors, line => line.StartsWith("This process exits, because it has lost the lease", StringComparison.Ordinal));
+        Assert.Single(errors, line => line.Contains("their successor: it has lost its lease", StringComparison.Ordinal));
     }
 
     public void Dispose() => Directory.Delete(folder, recursive: true);

@@ -18,15 +18,14 @@ internal static class GroupBalancer
     /// <summary>So many equal members are compared by the load of their processes. Their ids are random, so it is a fair sample.</summary>
     private const int MaxCandidates = 16;
 
-    public static void Join(this GroupEditor group, MemberReport report, Guid holder, TimeSpan lifetime) =>
-        group.SetMember(report.Member.Id, new(report.Value, holder, report.Partitions, ProvenAt: group.Now + lifetime));
+    public static void Join(this GroupEditor group, MemberReport report, Guid holder, TimeSpan lifetime) => group.SetMember(
+        report.Member.Id, new(report.Value, holder, report.Partitions, ProvenAt: group.Now + lifetime) { StartsOnce = report.StartsOnce });
 
-    /// <param name="startsOnce">See <see cref="MemberReport.StartsOnce"/>.</param>
-    public static void SetReadiness(this GroupEditor group, Guid id, bool hasWork, string? failedCheck, bool startsOnce)
+    public static void SetReadiness(this GroupEditor group, Guid id, bool hasWork, string? failedCheck)
     {
         if (group.State.Members[id] is var before && (before.HasWork, before.FailedCheck) == (hasWork, failedCheck)) return;
 
-        var isTolerated = startsOnce && hasWork && failedCheck is not null && group.State.Partitions == 1;
+        var isTolerated = before.StartsOnce && hasWork && failedCheck is not null && group.State.Partitions == 1;
         var toleratedUntil = isTolerated ? TimeSpan.MaxValue : default(TimeSpan?);
         group.Update(id, member => member with { HasWork = hasWork, FailedCheck = failedCheck, ToleratedUntil = toleratedUntil });
         if (!hasWork) group.Evict(id, Revocation.NoWork);

@@ -9,6 +9,10 @@ namespace RxRaft.Hosting;
 /// <param name="ProvenAt">A lifetime after its join. A member that is still there has outlasted a lease, and so has really run.</param>
 internal sealed record MemberState(string Value, Guid Holder, int Partitions, TimeSpan ProvenAt)
 {
+    /// <inheritdoc cref="MemberReport.StartsOnce"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool StartsOnce { get; init; }
+
     /// <summary>Whether it wants partitions.</summary>
     public bool HasWork { get; init; }
 
@@ -17,7 +21,7 @@ internal sealed record MemberState(string Value, Guid Holder, int Partitions, Ti
 
     /// <summary>
     /// Set while it keeps its partition although its check fails: the time at which it loses that partition, or the maximum while no other
-    /// member is healthy. See <see cref="MemberReport.StartsOnce"/>.
+    /// member is healthy. See <see cref="StartsOnce"/>.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public TimeSpan? ToleratedUntil { get; init; }

@@ -96,6 +96,14 @@ internal static class PartitionFailover
         group.Release(number);
     }
 
+    /// <summary>Releases the work of a member that has to exit when the voters are away. That says nothing about its work.</summary>
+    public static void ExcuseExit(this GroupEditor group, Guid id)
+    {
+        if (!group.IsService || group.State.Members[id] is not { StartsOnce: true } member) return;
+
+        foreach (var number in member.Owned) group.Release(number);
+    }
+
     /// <summary>Takes back the deaths of a process that reports again. It was only cut off or paused.</summary>
     public static void TakeBackDeaths(this GroupEditor group, Guid holder)
     {

@@ -111,17 +111,24 @@ internal sealed class WorkerStateMachine(WorkerLimits limits)
     /// <remarks>All dead members are removed before a group is balanced, so no partition goes to one of them.</remarks>
     private static WorkerResult ApplyToLeases(WorkerEditor table, LeaseCommand command)
     {
-        var wasPaused = table.Leases.IsPaused;
+        var before = table.Leases;
         (table.Leases, var ended, var result) = table.Leases.Apply(command, table.Context);
         foreach (var lease in ended)
         {
             if (table.State.Processes.GetValueOrDefault(lease.Holder) is not { } process || process.Lease != lease) continue;
 
-            foreach (var (group, id) in process.Members) table.Edit(group).Remove(id, hasDied: true);
+            // The death of a voter may have caused the election, but that of a client cannot.
+            var followsOutage = process.Node == 0 && before.Entries[lease].Term < table.Context.Term.Value;
+            foreach (var (group, id) in process.Members)
+            {
+                if (followsOutage) table.Edit(group).ExcuseExit(id);
+                table.Edit(group).Remove(id, hasDied: true);
+            }
+
             table.State = table.State with { Processes = table.State.Processes.Remove(lease.Holder) };
         }
 
-        if (wasPaused && !table.Leases.IsPaused)
+        if (before.IsPaused && !table.Leases.IsPaused)
             foreach (var (name, group) in table.State.Groups)
                 foreach (var number in group.Records.Keys)
                     table.Edit(name).Recheck(number);
@@ -182,7 +189,7 @@ internal sealed class WorkerStateMachine(WorkerLimits limits)
         if (member is null && Admit(table, report) is { IsSome: true } problem) return problem;
         if (member is null) table.Edit(name).Join(report, lease.Holder, table.Leases.Entries[lease].Lifetime);
         var failedCheck = report.FailedCheck is null ? null : ForeignNames.Clean(report.FailedCheck);
-        table.Edit(name).SetReadiness(id, report.HasWork && report.Partitions > 0, failedCheck, report.StartsOnce);
+        table.Edit(name).SetReadiness(id, report.HasWork && report.Partitions > 0, failedCheck);
         return None;
     }
 

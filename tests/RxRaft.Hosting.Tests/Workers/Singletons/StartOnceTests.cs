@@ -128,6 +128,20 @@ public sealed class StartOnceTests : IDisposable
     }
 
     [Fact]
+    public void Exits_in_repeated_outages_are_no_crash_loop()
+    {
+        var only = Add("a");
+        for (var outage = 1; outage <= 5; outage++)
+        {
+            fleet.InterruptCluster(seconds: 12);
+            Cluster.Restart(only);
+            fleet.Advance(6);
+
+            Assert.Equal(1 + outage, Starts.Length);
+        }
+    }
+
+    [Fact]
     public void New_leader_or_replica_changes_nothing()
     {
         void Register(RaftClusterBuilder raft) => raft.AddSingletonService<First>("x").AddSingletonService<First>("y");

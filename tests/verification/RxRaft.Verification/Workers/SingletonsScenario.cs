@@ -25,7 +25,7 @@ internal sealed class SingletonsScenario(
 
     private static readonly TimeSpan MaxHandoverTime = TimeSpan.FromSeconds(0.25) + Tolerance;
 
-    /// <summary>The guide says "about 10 s".</summary>
+    /// <summary>The guide says "about 11 s".</summary>
     private static readonly TimeSpan MaxRecoveryTime = TimeSpan.FromSeconds(12);
 
     /// <summary>The replicas that have no reason to exit.</summary>
@@ -204,7 +204,7 @@ internal sealed class SingletonsScenario(
         await WaitUntilAsync($"{victim} exits", () => !victim.IsRunning);
         var errors = string.Join('\n', victim.Errors);
         var outcome = $"exit code {victim.ExitCode} after {(server.Now - since).TotalSeconds:0.0} s, standard error: {errors}";
-        Require(victim.ExitCode == 1 && Regex.IsMatch(errors, "^This process exits, because it has lost the lease.*$"), outcome);
+        Require(victim.ExitCode == 1 && Regex.IsMatch(errors, "^This process exits, .*: it has lost its lease.*$"), outcome);
         PrintEvidence($"{victim}", outcome);
         StartReplica(victim);
     }
