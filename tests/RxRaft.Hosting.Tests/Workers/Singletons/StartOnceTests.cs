@@ -62,7 +62,7 @@ public sealed class StartOnceTests : IDisposable
     public void Process_without_its_lease_exits_before_the_successor_starts(string faults)
     {
         var active = Add("a", raft => raft.AddSingletonService<First>().Services
-            .AddHostedService(own => new Slow(own.GetRequiredService<TimeProvider>(), StopSeconds: 25)));
+            .AddHostedService(own => new Slow(own.GetRequiredService<TimeProvider>(), stopSeconds: 25)));
         Add("b");
         if (faults.StartsWith("stop", StringComparison.Ordinal)) Cluster.Stop(active);
         if (faults.EndsWith("cut", StringComparison.Ordinal)) Cluster.Isolate(active);
@@ -91,7 +91,7 @@ public sealed class StartOnceTests : IDisposable
     public void Successor_waits_for_a_slow_disposal_but_not_for_one_that_hangs(int seconds, bool exits)
     {
         var active = Add("a", raft => raft.AddSingletonService<First>().Services
-            .AddHostedService(own => new Slow(own.GetRequiredService<TimeProvider>(), DisposalSeconds: seconds)));
+            .AddHostedService(own => new Slow(own.GetRequiredService<TimeProvider>(), disposalSeconds: seconds)));
         Add("b");
 
         Cluster.Stop(active);
@@ -106,7 +106,7 @@ public sealed class StartOnceTests : IDisposable
     {
         var only = Add("a", raft => raft.AddSingletonService<Slow>()
             .AddSingletonService<First>(work => work.ProgressTimeout = TimeSpan.FromSeconds(3)).Services
-            .AddScoped(own => new Slow(own.GetRequiredService<TimeProvider>(), StartSeconds: 35)));
+            .AddScoped(own => new Slow(own.GetRequiredService<TimeProvider>(), startSeconds: 35)));
 
         fleet.Advance(45);
 
@@ -361,15 +361,15 @@ public sealed class StartOnceTests : IDisposable
 
     private sealed class Plain(Replica replica, TimeProvider time) : Recorder(replica, time);
 
-    private sealed record Slow(TimeProvider Time, int StartSeconds = 0, int StopSeconds = 0, int DisposalSeconds = 0)
+    private sealed class Slow(TimeProvider time, int startSeconds = 0, int stopSeconds = 0, int disposalSeconds = 0)
         : IHostedService, IAsyncDisposable
     {
-        public Task StartAsync(CancellationToken cancellationToken) => WaitAsync(StartSeconds, cancellationToken);
+        public Task StartAsync(CancellationToken cancellationToken) => WaitAsync(startSeconds, cancellationToken);
 
-        public Task StopAsync(CancellationToken cancellationToken) => WaitAsync(StopSeconds, cancellationToken);
+        public Task StopAsync(CancellationToken cancellationToken) => WaitAsync(stopSeconds, cancellationToken);
 
-        public ValueTask DisposeAsync() => new(WaitAsync(DisposalSeconds, CancellationToken.None));
+        public ValueTask DisposeAsync() => new(WaitAsync(disposalSeconds, CancellationToken.None));
 
-        private Task WaitAsync(int seconds, CancellationToken stop) => Task.Delay(TimeSpan.FromSeconds(seconds), Time, stop);
+        private Task WaitAsync(int seconds, CancellationToken stop) => Task.Delay(TimeSpan.FromSeconds(seconds), time, stop);
     }
 }
