@@ -74,6 +74,11 @@ internal sealed class RaftEndpoints(RaftOperations operations)
 
     public Task<IResult> StartOutbox(CancellationToken aborted) => GetStatusAfter(operations.StartOutboxAsync(aborted), aborted);
 
+    public Task<IResult> AdmitCommands(string seconds, CancellationToken aborted) =>
+        int.TryParse(seconds, NumberStyles.None, CultureInfo.InvariantCulture, out var count)
+            ? GetStatusAfter(operations.AdmitCommandsAsync(TimeSpan.FromSeconds(count), aborted), aborted)
+            : throw new BadHttpRequestException($"The duration is '{seconds}': it must be a number of seconds, such as 300");
+
     public async Task<IResult> DownloadBackup(string? stale, HttpResponse response, CancellationToken aborted)
     {
         if (!bool.TryParse(stale ?? "false", out var allowStale))

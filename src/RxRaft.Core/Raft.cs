@@ -133,6 +133,8 @@ public static class Raft
         Input.ObserverFailed(var observable, var exception) => state.WithReason(new Reason.ObserverFailed(observable, exception)),
         Input.DamageChanged(var damage) => SnapshotRepair.OnDamageChanged(state, damage),
         Input.DiskSpaceChanged(var space) => SpaceShortage.OnDiskSpaceChanged(state, space),
+        Input.StateSizesChanged(var sizes) => StateQuota.OnMeasured(state, sizes),
+        Input.AdmitCommands(var request, var duration) => StateQuota.OnAdmitCommands(state, request, duration),
         Input.SnapshotChunkEnded result => SnapshotInstallation.OnChunkEnded(state, result),
         Input.Applied(var index) => Compaction.OnApplied(state, index),
         Input.ApplyStopped stopped => ApplyFailures.OnApplyStopped(state, stopped),

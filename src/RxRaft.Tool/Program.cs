@@ -27,7 +27,7 @@ internal static class Program
             BackupCommands.CreateVerify(),
             RecoveryCommands.CreateRestore(),
             ChangeCommands.CreateConfirm(),
-            ChangeCommands.CreateStartOutbox(), ChangeCommands.CreateFinishUpgrade(),
+            ChangeCommands.CreateStartOutbox(), ChangeCommands.CreateFinishUpgrade(), ChangeCommands.CreateAdmit(),
             RecoveryCommands.CreateRecover(),
             LogCommand.Create(),
             ReplayCommand.Create(),

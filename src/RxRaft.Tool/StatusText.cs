@@ -20,6 +20,7 @@ internal static class StatusText
         ]),
         .. FormatClients(status.Clients),
         .. DescribeParts(status),
+        .. ToSentence(status.StateDescription),
         .. ToSentence(status.UpgradeDescription),
         .. DescribePriorities(status),
         .. FindProblems(status),

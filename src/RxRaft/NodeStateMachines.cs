@@ -19,6 +19,9 @@ internal sealed class NodeStateMachines(NodeRuntime runtime) : IPartVisitor<Raft
 
     public TimerAlarm TimerAlarm { get; } = new(runtime.Report);
 
+    public StateMemory Memory { get; } =
+        new(runtime.Options.Protocol.Limits.MaxStateBytes, runtime.Options.Time.MemoryBytes, runtime.Report);
+
     /// <summary>Starts a node with the parts in its options, and with a main state machine if there is one.</summary>
     /// <exception cref="ArgumentException">An option or a state machine is wrong.</exception>
     public static NodeStateMachines Start(RaftNodeOptions options, RaftPart? main = null)

@@ -44,10 +44,16 @@ public class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<TState,
         {
             MaxVerifiedBytes = settings.Snapshots.MaxVerifiedBytes,
             DryRunMachine = AddChecks(stateMachine, runtime),
+            Meter = machines.Memory.IsLimited ? CreateMeter() : null,
+            Time = runtime.Options.Time,
             Timers = new(
                 new(sampled, runtime.Clients, runtime.View, part), runtime.View, runtime.Threads.Timers, runtime.Report,
                 problem => machines.TimerAlarm.Set(part, problem)),
         };
+
+        StateMeter<TState> CreateMeter() => new(
+            part, new SnapshotVerifier<TState, TCommand, TResult>(stateMachine, maxBytes: null).Measure, machines.Memory,
+            runtime.Threads.Timers, runtime.Threads.LeaderWork);
 
         LocalChannel<TState, TCommand, TResult> CreateChannel(ClientRequests requests) =>
             new(runtime.View, requests, proposing, () => ElapsedTime, () => KeyCapacity, part);

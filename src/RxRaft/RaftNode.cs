@@ -215,6 +215,20 @@ public class RaftNode : IAsyncDisposable
     public Task FinishUpgradeAsync(CancellationToken cancellationToken = default) =>
         Operators.TryFinishUpgrade(cancellationToken).ThrowIfFailed();
 
+    /// <summary>Accepts all commands for a while although the state is full, so that any of them can remove data.</summary>
+    /// <param name="duration">At most one hour. Zero ends an earlier permission.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <remarks>
+    /// It ends earlier if the leader changes, or the state grows by a sixteenth of <see cref="Limits.MaxStateBytes"/>. So first stop the
+    /// writers that have filled it. Followers learn of it with the next heartbeat.
+    /// </remarks>
+    /// <exception cref="RaftRequestException">
+    /// The duration is invalid, or this node is not the leader; a host's <c>RaftOperations</c> works at any node.
+    /// </exception>
+    /// <exception cref="ObjectDisposedException">The node had stopped before the call.</exception>
+    public Task AdmitCommandsAsync(TimeSpan duration, CancellationToken cancellationToken = default) =>
+        Operators.TryAdmitCommands(duration, cancellationToken).ThrowIfFailed();
+
     /// <summary>Takes a snapshot at this node now, and shortens its log (§5.1). Needs no leader.</summary>
     /// <returns>Completes when a snapshot with all that the node had applied at the call is durable.</returns>
     /// <exception cref="RaftRequestException">

@@ -153,6 +153,7 @@ public sealed class RunningClusterTests : IAsyncLifetime
         var (follower, file) = (replicas.Followers[0], replicas.GetPath("flags.backup"));
         await replicas.SetFlag(follower, "a");
         (await replicas.RunAt(follower, "finish-upgrade")).Succeeds("All levels and parts of this release are active");
+        (await replicas.RunAt(follower, "admit", "60")).Succeeds("All commands are admitted for 60 s");
         (await replicas.RunAt(follower, "start-outbox")).Succeeds("The outbox of flags is started");
         (await replicas.RunAt(follower, "snapshot")).Succeeds($"S{follower} has a snapshot");
         await replicas.SetFlag(replicas.Leader, "b");

@@ -25,6 +25,9 @@ internal sealed class StoreStateMachine : IStateMachine<Store, ChangeBatch, Seq<
 
     public Store InitialState => Store.Empty;
 
+    public bool FreesMemory(ChangeBatch command) =>
+        command.Changes.ForAll(change => change is Change.Delete or Change.GetAndDelete or Change.SetLifetime);
+
     public ISerializer<Store> StateSerializer { get; } = new StoreSerializer();
 
     public ISerializer<ChangeBatch> CommandSerializer { get; } = new ChangeBatchSerializer();

@@ -18,6 +18,9 @@ internal sealed class WorkerStateMachine(WorkerLimits limits)
 
     public override WorkerTable InitialState { get; } = new();
 
+    // The commands that take work and locks also release them, and what a process has added ends with its lease.
+    public override bool FreesMemory(WorkerCommand command) => true;
+
     /// <summary>Says what is wrong with the arguments of a join.</summary>
     public static Option<string> FindProblem(string group, int partitions, string value) =>
         group is "" || !IsValidText(group) ? $"The name of the group is invalid: use 1 to {MaxTextBytes} bytes of UTF-8"

@@ -9,6 +9,12 @@ internal static class TextFormat
     public static string Milliseconds(TimeSpan duration) =>
         duration.TotalMilliseconds.ToString("0.0##", CultureInfo.InvariantCulture) + " ms";
 
+    /// <summary>For example "1.5 MiB".</summary>
+    public static string Bytes(long bytes) =>
+        bytes < 1 << 10 ? Invariant($"{bytes} B")
+        : bytes < 1 << 20 ? Invariant($"{bytes / 1024.0:0.#} KiB")
+        : Invariant($"{bytes / 1048576.0:0.#} MiB");
+
     public static string Invariant(FormattableString text) => FormattableString.Invariant(text);
 
     /// <summary>For example "S1 S3 S5", or "none".</summary>

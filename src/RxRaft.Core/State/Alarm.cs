@@ -83,6 +83,21 @@ public sealed record AlarmKind(string Name)
     /// <remarks>Free some space or enlarge the disk. A leader hands over by itself, if another voter has space.</remarks>
     public static readonly AlarmKind LowDiskSpace = new(nameof(LowDiskSpace));
 
+    /// <summary>The states have reached three quarters of <see cref="Limits.MaxStateBytes"/>. All commands are still accepted.</summary>
+    /// <remarks>
+    /// Remove data, or restart the nodes one by one with more memory. <c>rxraft status</c> shows the size of each part.
+    /// </remarks>
+    public static readonly AlarmKind StateNearlyFull = new(nameof(StateNearlyFull));
+
+    /// <summary>
+    /// The states have reached <see cref="Limits.MaxStateBytes"/>. If this node leads or the quorum needs it, the commands of large parts
+    /// are rejected unless they free memory. Ends a sixteenth below the limit.
+    /// </summary>
+    /// <remarks>
+    /// Remove data; if those commands are rejected too, run <c>rxraft admit</c> first. Or restart the nodes one by one with more memory.
+    /// </remarks>
+    public static readonly AlarmKind StateFull = new(nameof(StateFull));
+
     /// <summary>The leader's snapshot did not fit on the disk. The node stays behind until it does.</summary>
     /// <remarks>Free some space or enlarge the disk.</remarks>
     public static readonly AlarmKind IncomingSnapshotDropped = new(nameof(IncomingSnapshotDropped));
@@ -190,7 +205,7 @@ public sealed record AlarmKind(string Name)
         IdentityRejected, SnapshotFailed, StateDiverged, ApplyStopped, StateMachineStalled, UpgradeFailed, LowDiskSpace,
         IncomingSnapshotDropped, TimerStuck, WallClockDisagrees, OutboxStuck, OutboxPaused, RestoreUnconfirmed, CertificateRefused,
         CertificateExpiring, MemberUnreachable, NoLeaderWork, LeaderWorkFailing, LeaderWorkStuck, TimeoutsTooShort, WritesStalled,
-        SnapshotDamaged, LogDamaged, ReplayDiffers, ClientLimitReached,
+        SnapshotDamaged, LogDamaged, ReplayDiffers, ClientLimitReached, StateNearlyFull, StateFull,
     }.AsSeq();
 
     /// <summary>Returns the name.</summary>

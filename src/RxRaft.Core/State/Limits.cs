@@ -43,6 +43,14 @@ public sealed record Limits
     /// </summary>
     public long? MaxBacklogBytes { get; init; }
 
+    /// <summary>
+    /// The maximum memory of the states of all state machines together, in bytes, as the node estimates it. At the limit, commands are
+    /// rejected with <see cref="RejectionCause.StateFull"/> unless they free memory. Commands in flight may exceed it. Default: null, which
+    /// means 3/8 of the memory of the process, or down to 1/4 if the check of a snapshot must copy the state. In virtual time, null means
+    /// no limit.
+    /// </summary>
+    public long? MaxStateBytes { get; init; }
+
     /// <summary>The maximum number of pending reads. Default: 16,384.</summary>
     public int MaxPendingReads { get; init; } = 16_384;
 
@@ -134,7 +142,7 @@ public sealed record Limits
         Check(MaxAppendBytes), Check(MaxInflightAppends), Check(MaxInflightBytes), Check(MaxCommandBytes), Check(MaxNamedStreams),
         Check(MaxPendingProposals), Check(BacklogLimit, nameof(MaxBacklogBytes)), Check(MaxPendingReads), Check(SnapshotChunkBytes),
         Check(MaxInflightChunks), Check(MaxSessions), Check(MaxPromotionLag), Check(MaxIdempotencyKeys),
-        Check(IdempotencyLimit, nameof(MaxIdempotencyBytes)),
+        Check(IdempotencyLimit, nameof(MaxIdempotencyBytes)), Check(MaxStateBytes ?? long.MaxValue, nameof(MaxStateBytes)),
         Check(MaxFeedCommands), Check(FeedLimit, nameof(MaxFeedBytes)), Check(MaxFeedSubscribers), Check(MaxObservers));
 
     private static (bool, string) Check(long limit, [CallerArgumentExpression(nameof(limit))] string name = "") =>

@@ -103,6 +103,9 @@ public abstract record Role
         /// <summary>The followers whose last reply said that they have no room for more commands.</summary>
         public Map<Ascending<NodeId>, NodeId, Shortage> FollowersShortOfSpace { get; init; } = [];
 
+        /// <summary>Null unless an operator has admitted all commands in this term.</summary>
+        public QuotaWaiver? QuotaWaiver { get; init; }
+
         /// <summary>The health of the followers at the last heartbeat. Empty before the first one after the election.</summary>
         public Map<Ascending<NodeId>, NodeId, FollowerHealth> Health { get; init; } = [];
 

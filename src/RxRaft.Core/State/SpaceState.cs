@@ -1,6 +1,6 @@
 namespace RxRaft.Protocol;
 
-/// <summary>The state with which a node handles a shortage of disk space.</summary>
+/// <summary>The state with which a node handles a shortage of disk space or memory.</summary>
 /// <param name="Disk">The latest report of its storage.</param>
 /// <param name="NeedsSnapshot">Whether the shortage has become worse since the last snapshot was started.</param>
 /// <param name="LeaderShortage">The last <see cref="RaftMessage.AppendEntries.Shortage"/>.</param>
@@ -14,6 +14,9 @@ public sealed record SpaceState(
 {
     /// <summary>The state after a start.</summary>
     public static readonly SpaceState Initial = new(DiskSpace.Unlimited, false, Shortage.None, Term.Zero, false, MonotonicTime.Zero);
+
+    /// <summary>Null before the first measurement, and in virtual time without a <see cref="Limits.MaxStateBytes"/>.</summary>
+    public StateSizes? Sizes { get; init; }
 
     /// <summary>Whether less than the reserve is free.</summary>
     public bool IsShort => Disk >= DiskSpace.Low;
@@ -32,4 +35,7 @@ public enum Shortage
 
     /// <summary>Its log has reached <see cref="SnapshotPolicy.MaxLogBytes"/>, and no snapshot can shorten it.</summary>
     FullLog = 2,
+
+    /// <summary>Its states have reached <see cref="Limits.MaxStateBytes"/>. Unlike the others, this stops only some commands.</summary>
+    FullState = 3,
 }

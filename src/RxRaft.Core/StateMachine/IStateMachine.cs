@@ -68,6 +68,13 @@ public interface IStateMachine<TState, TCommand, TResult>
     /// <remarks>Runs on the thread of the caller that proposes the command.</remarks>
     int GetFeatureLevel(TCommand command) => 1;
 
+    /// <summary>Returns whether a command is accepted although the state is full, because it removes data. By default false.</summary>
+    /// <remarks>
+    /// See <see cref="Limits.MaxStateBytes"/>. It may also be true for a command that can never enlarge the state. Nothing checks that.
+    /// Only the node that proposes the command asks, on the thread of its caller, so a change needs no feature level.
+    /// </remarks>
+    bool FreesMemory(TCommand command) => false;
+
     /// <summary>Converts a state when a feature level becomes active. By default it stays as it is.</summary>
     /// <param name="state">The state at the level before. It must not be changed.</param>
     /// <param name="featureLevel">The new level: above <see cref="MinFeatureLevel"/>, and at most <see cref="MaxFeatureLevel"/>.</param>
@@ -145,7 +152,8 @@ public interface IStateMachine<TState, TCommand, TResult>
     /// <para>
     /// Runs on the thread that writes snapshots, while commands are applied. After an exception, a snapshot is discarded with an alarm,
     /// and a comparison is skipped. For the check of a replay, it also runs on the thread that applies commands. After a change of the
-    /// types, that check compares the whole serialized state instead. The dry run of an upgrade calls it on the thread pool.
+    /// types, that check compares the whole serialized state instead. The dry run of an upgrade calls it on the thread pool, and so
+    /// does the measurement for <see cref="Limits.MaxStateBytes"/>.
     /// </para>
     /// </remarks>
     object? GetComparedValue(TState state) => state;

@@ -82,6 +82,12 @@ public enum RejectionCause
     LogFull = 30,
 
     /// <summary>
+    /// The state has reached <see cref="Limits.MaxStateBytes"/>, and the command is not one that frees memory. Repeat it when data has been
+    /// removed.
+    /// </summary>
+    StateFull = 31,
+
+    /// <summary>
     /// A node has reached <see cref="Limits.MaxObservers"/> or <see cref="Limits.MaxFeedSubscribers"/>, or its process is short of threads
     /// or file descriptors. Subscribe again later.
     /// </summary>

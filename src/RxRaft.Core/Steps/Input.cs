@@ -67,6 +67,11 @@ public abstract record Input
     /// <param name="Request">Ends in an <see cref="Effect.Answer"/>.</param>
     public sealed record FinishUpgrade(RequestId Request) : Input;
 
+    /// <summary>An operator lets the leader take all commands although the state is full.</summary>
+    /// <param name="Request">The id of the request.</param>
+    /// <param name="Duration">For how long at most.</param>
+    public sealed record AdmitCommands(RequestId Request, TimeSpan Duration) : Input;
+
     /// <summary>The runtime has called <c>UpgradeState</c> for all states whose level is below the highest one of its program.</summary>
     /// <param name="Index">Inclusive: the last entry in these states.</param>
     /// <param name="Duration">How long that has taken.</param>
@@ -147,6 +152,10 @@ public abstract record Input
 
     /// <summary>The storage reports how much space it has left.</summary>
     public sealed record DiskSpaceChanged(DiskSpace Space) : Input;
+
+    /// <summary>The size of a state has changed.</summary>
+    /// <param name="Sizes">The sizes of all states.</param>
+    public sealed record StateSizesChanged(StateSizes Sizes) : Input;
 
     /// <summary>An <see cref="Effect.WriteSnapshotChunk"/> has failed, or one with an awaited result has ended.</summary>
     /// <param name="IsStored">False if the snapshot does not fit on the disk. The storage has then dropped all its chunks.</param>

@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using System.Collections.ObjectModel;
 
 namespace RxRaft.Hosting;
 
@@ -32,6 +33,9 @@ public sealed record ClusterStatus(
     /// <summary>The versions of the remote clients that are connected to the members that answer. Lowest feature level first.</summary>
     /// <remarks>At most 32 items. If there are more versions, the last item combines the rest, and its texts are <c>*</c>.</remarks>
     public IReadOnlyList<ClientStatus> Clients { get; init; } = [];
+
+    /// <summary>The sizes of the states at the member with the least room, in one line of English; null until they are measured.</summary>
+    public string? StateDescription { get; init; }
 }
 
 /// <summary>The remote clients of one state machine that run one version of one program. They report these values themselves.</summary>
@@ -74,6 +78,8 @@ public sealed record MemberStatus(
 /// <summary>What one node reports about itself. All indexes are inclusive.</summary>
 public sealed record NodeReport
 {
+    private static readonly IReadOnlyDictionary<string, long> NoSizes = ReadOnlyDictionary<string, long>.Empty;
+
     /// <summary>The id of the node.</summary>
     public required ulong Id { get; init; }
 
@@ -118,6 +124,12 @@ public sealed record NodeReport
 
     /// <summary>The size of the snapshot.</summary>
     public required long SnapshotBytes { get; init; }
+
+    /// <summary>The estimated memory of each state in bytes, by the name of its part, or <c>main</c>. Empty until it is measured.</summary>
+    public IReadOnlyDictionary<string, long> StateBytes { get; init => field = value ?? NoSizes; } = NoSizes;
+
+    /// <summary>By how many bytes the states can grow until <see cref="Limits.MaxStateBytes"/>; null until they are measured.</summary>
+    public long? StateRoomBytes { get; init; }
 
     /// <inheritdoc cref="NodeStatus.SnapshotFeatureLevel"/>
     public required int SnapshotFeatureLevel { get; init; }

@@ -15,6 +15,10 @@ internal sealed record OperatorRequest(
 {
     public const string Status = "status", Add = "add", AddLearner = "add-learner", Remove = "remove", Transfer = "transfer";
     public const string StartOutbox = "start-outbox", ConfirmRestore = "confirm-restore", FinishUpgrade = "finish-upgrade";
+    public const string Admit = "admit";
+
+    /// <summary>For how long all commands are admitted.</summary>
+    public TimeSpan? Duration { get; init; }
 
     /// <inheritdoc cref="OperatorChannel.RequestAsync"/>
     public async Task<OperatorReply?> SendAsync(IPeerRequests peers, NodeId to, CancellationToken cancellationToken)
@@ -27,7 +31,8 @@ internal sealed record OperatorRequest(
 
     /// <summary>For example "add S4 at db-4:7000".</summary>
     public override string ToString() =>
-        Operation + (Node is { } id ? $" {new NodeId(id)}" : "") + (Address is null ? "" : $" at {Address}");
+        Operation + (Node is { } id ? $" {new NodeId(id)}" : "") + (Address is null ? "" : $" at {Address}")
+        + (Duration is null ? "" : $" for {Duration}");
 }
 
 /// <summary>The reply to an <see cref="OperatorRequest"/>.</summary>

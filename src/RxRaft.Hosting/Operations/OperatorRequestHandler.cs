@@ -79,6 +79,8 @@ internal sealed class OperatorRequestHandler(
                 return ToReply(await node.Operators.TryEndPause(ClusterPauses.Service).ConfigureAwait(false));
             case OperatorRequest.FinishUpgrade:
                 return ToReply(await node.Operators.TryFinishUpgrade().ConfigureAwait(false));
+            case OperatorRequest.Admit when request.Duration is { } duration:
+                return await AdmitAsync(duration).ConfigureAwait(false);
             default:
                 return new(RequestFailure.Rejected, $"The leader {node.Id} does not know this operation: upgrade it");
         }
@@ -92,6 +94,15 @@ internal sealed class OperatorRequestHandler(
         change is RequestOutcome.Rejected(RejectionCause.ChangeInProgress, var reason)
             ? new(RequestFailure.Unavailable, $"The leader is busy, so try again: {reason}")
             : OperatorReply.From(change);
+
+    private async Task<OperatorReply> AdmitAsync(TimeSpan duration)
+    {
+        var reply = ToReply(await node.Operators.TryAdmitCommands(duration).ConfigureAwait(false));
+
+        // The operator's next command may go to a follower, which rejects it until a heartbeat has brought the news.
+        await Task.Delay(2 * node.State.Options.HeartbeatInterval, time).ConfigureAwait(false);
+        return reply;
+    }
 
     private async Task<OperatorReply> TransferAsync(NodeId target) =>
         ToReply(await node.Operators.TryTransferLeadership(target).ConfigureAwait(false));

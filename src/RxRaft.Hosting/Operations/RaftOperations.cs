@@ -102,6 +102,11 @@ public sealed class RaftOperations
     public Task StartOutboxAsync(CancellationToken cancellationToken = default) =>
         ExecuteAtLeaderAsync(new(OperatorRequest.StartOutbox), cancellationToken);
 
+    /// <inheritdoc cref="RaftNode.AdmitCommandsAsync" path="/*[not(self::exception)]"/>
+    /// <exception cref="RaftRequestException">The request has failed.</exception>
+    public Task AdmitCommandsAsync(TimeSpan duration, CancellationToken cancellationToken = default) =>
+        ExecuteAtLeaderAsync(new(OperatorRequest.Admit) { Duration = duration }, cancellationToken);
+
     /// <summary>Takes a snapshot at this node, which shortens its log (§5.1). Needs no leader.</summary>
     /// <exception cref="RaftRequestException">The request has failed.</exception>
     public async Task TakeSnapshotAsync(CancellationToken cancellationToken = default) =>

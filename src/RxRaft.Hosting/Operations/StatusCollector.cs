@@ -78,7 +78,16 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
             MaxFailureTolerance = tolerance?.Max,
             ToleranceDescription = tolerance?.Describe(),
             Clients = ClientStatuses.Combine(reports.SelectMany(report => report.Clients)),
+            StateDescription = DescribeStates(reports.Select(report => report.Node)),
         };
+    }
+
+    private static string? DescribeStates(IEnumerable<NodeReport> nodes)
+    {
+        if (nodes.MinBy(node => node.StateRoomBytes) is not { StateRoomBytes: { } room } fullest) return null;
+
+        var parts = fullest.StateBytes.OrderByDescending(part => part.Value).Select(part => $"{part.Key} {TextFormat.Bytes(part.Value)}");
+        return $"State at S{fullest.Id}: {string.Join(", ", parts)}; " + (room > 0 ? $"room for {TextFormat.Bytes(room)} more" : "full");
     }
 
     private async Task<(NodeId Peer, OperatorReply? Reply, bool IsLate)> AskAsync(
@@ -143,6 +152,8 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
         LogBytes = state.Log.Size - state.Log.GetSizeUpTo(state.Log.Base.Index),
         SnapshotIndex = state.Snapshot.LastIncluded.Index.Value,
         SnapshotBytes = state.Snapshot.Size,
+        StateBytes = (state.Space.Sizes?.Parts ?? []).ToDictionary(size => ClientPermissions.GetName(size.Part), size => size.Bytes),
+        StateRoomBytes = StateQuota.GetRoom(state),
         SnapshotFeatureLevel = Math.Max(1, state.Snapshot.Configuration.Metadata.FeatureLevel),
         DiskLatencySeconds = running.Storage.Latency.TotalSeconds,
         MaxFeatureLevel = state.Identity.Info.GetMaxFeatureLevel(PartLevel.Main),

@@ -19,6 +19,10 @@ internal sealed class OrleansStateMachine() : JsonStateMachine<OrleansState, Orl
 
     public override OrleansState InitialState => new(0, default, default, default);
 
+    // Without its membership, no silo could run the code that clears a grain.
+    public override bool FreesMemory(OrleansCommand command) =>
+        command is not (OrleansCommand.WriteReminder or OrleansCommand.WriteGrain { Data: not null });
+
     public static string ToETag(ulong revision) => revision.ToString(CultureInfo.InvariantCulture);
 
     public override (OrleansState State, Answer<bool> Result) Apply(OrleansState state, OrleansCommand command, ApplyContext context)

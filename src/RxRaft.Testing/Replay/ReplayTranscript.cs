@@ -62,6 +62,8 @@ internal static class ReplayTranscript
         Input.ForeignPeerFound(var peer) => $"{self}  {peer} belongs to another cluster",
         Input.ReachabilityChanged(var unreachable) => $"{self}  unreachable members: {TextFormat.Nodes(unreachable)}",
         Input.DiskSpaceChanged(var space) => $"{self}  disk space: {space}",
+        Input.StateSizesChanged(var sizes) => $"{self}  size of the state: {TextFormat.Bytes(sizes.Total)}",
+        Input.AdmitCommands(var request, var duration) => $"{self}  {request} admits all commands for {duration}",
         Input.SnapshotChunkEnded result => $"{self}  the leader's snapshot {(result.IsStored ? "is stored" : "does not fit")}",
         Input.Applied(var index) => $"{self}  applied through {index}",
         Input.SnapshotFailed(var problem) => $"{self}  snapshot failed: {problem}",

@@ -133,13 +133,14 @@ internal sealed class RunRecorder
                 or Input.StorageMeasured or Input.ProbeStorage or Input.DamageChanged or Input.ReachabilityChanged or Input.LinkBusy
                 or Input.ResultsDropped or Input.WallClockChanged or Input.TimersDue or Input.AlarmChanged =>
                 Add(new ScheduleEvent.RuntimeReport(NextEventNumber, at, id, input)),
-            Input.DiskSpaceChanged or Input.SnapshotChunkEnded => Add(new ScheduleEvent.SpaceReport(NextEventNumber, at, id, input)),
+            Input.DiskSpaceChanged or Input.StateSizesChanged or Input.SnapshotChunkEnded =>
+                Add(new ScheduleEvent.SpaceReport(NextEventNumber, at, id, input)),
             Input.Applied => Add(new ScheduleEvent.ApplyCompletion(NextEventNumber, at, id)),
             Input.SnapshotTaken(var snapshot) => Add(new ScheduleEvent.SnapshotCompletion(NextEventNumber, at, id, snapshot.Size)),
             Input.SnapshotFailed(var problem) => Add(new ScheduleEvent.SnapshotFailure(NextEventNumber, at, id, problem)),
             Input.ApplyStopped or Input.CommandFailed => Add(new ScheduleEvent.ApplyFailure(NextEventNumber, at, id, input)),
             Input.Propose or Input.Read or Input.ChangeMembership or Input.TransferLeadership or Input.Bootstrap or Input.TrustStorage
-                or Input.BeginShutdown or Input.TakeSnapshot or Input.EndPause or Input.FinishUpgrade =>
+                or Input.BeginShutdown or Input.TakeSnapshot or Input.EndPause or Input.FinishUpgrade or Input.AdmitCommands =>
                 Add(new ScheduleEvent.ClientRequest(NextEventNumber, at, id, input)),
             _ => throw Unreachable.Case(input),
         };

@@ -105,6 +105,22 @@ internal static class ChangeCommands
                 output.Print(status, $"The outbox of {status.Cluster} is started.");
             });
 
+    public static Command CreateAdmit()
+    {
+        var seconds = new Argument<int>("seconds") { Description = "For how long: at most 3600; 0 ends it." };
+        seconds.DefaultValueFactory = _ => 300;
+        return new Command("admit", "Accept all commands for a while although the state is full, to remove data.") { seconds }
+            .WithChange(async (input, client, output, cancellationToken) =>
+            {
+                var duration = input.GetValue(seconds);
+                var change = client.ChangeAsync(HttpMethod.Put, $"admission/{duration}", body: null, cancellationToken);
+                var status = await ShowWaitAsync(change, "Admitting commands", output);
+                output.Print(status, duration == 0
+                    ? "The limit of the state applies again."
+                    : $"All commands are admitted for {duration} s, unless the state grows by 1/16 of its limit or the leader changes.");
+            });
+    }
+
     public static Command CreateBootstrap() =>
         new Command("bootstrap", "Create an EMPTY cluster of blank nodes, without the listed ones that do not answer.")
             .WithChange(async (_, client, output, cancellationToken) =>
@@ -203,10 +219,12 @@ internal static class ChangeCommands
                 if (member is { Node: null, LastContactSeconds: null or > MaxSilenceSeconds })
                     throw new ToolException(ExitCode.Refused, $"{id} does not answer at {member.Address}, and remains a learner: "
                         + "start it with an empty directory and add it again, or remove it");
-                if (elapsed.Elapsed > client.MaxWait || member is null or { Node.Alarms.Count: > 0 }) throw;
+                if (elapsed.Elapsed > client.MaxWait || member is null || member.Node?.Alarms.Any(MayStopCatchUp) == true) throw;
             }
         }
     }
+
+    private static bool MayStopCatchUp(string alarm) => alarm is not (nameof(AlarmKind.StateNearlyFull) or nameof(AlarmKind.StateFull));
 
     private static async Task<MemberStatus?> FindMemberAsync(ClusterClient client, NodeId id, CancellationToken cancellationToken)
     {

@@ -56,6 +56,8 @@ internal sealed class StepReader(int maxItems)
             Kind.DamageChanged => new Input.DamageChanged(TreeCodec.Read<DamagedFiles>(step.Value ?? new())),
             Kind.ReachabilityChanged => new Input.ReachabilityChanged(TreeCodec.Read<NodeIds>(step.Value ?? new())),
             Kind.DiskSpaceChanged => new Input.DiskSpaceChanged(TreeCodec.Read<DiskSpace>(step.Value ?? new())),
+            Kind.StateSizesChanged => new Input.StateSizesChanged(TreeCodec.Read<StateSizes>(step.Value ?? new())),
+            Kind.AdmitCommands => new Input.AdmitCommands(ReadSingleRequest(step), TreeCodec.Read<TimeSpan>(step.Value ?? new())),
             Kind.SnapshotChunkEnded => ReadChunkResult(step),
             Kind.Applied => new Input.Applied(new(step.Index)),
             Kind.SnapshotTaken => new Input.SnapshotTaken(TreeCodec.Read<Snapshot>(step.Value ?? new())),

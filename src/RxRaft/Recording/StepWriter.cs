@@ -68,6 +68,9 @@ internal sealed class StepWriter
         Input.ForeignPeerFound(var peer) => new() { Kind = Kind.ForeignPeerFound, NodeId = peer.Value },
         Input.ReachabilityChanged(var unreachable) => SetValue(new() { Kind = Kind.ReachabilityChanged }, TreeCodec.Write(unreachable)),
         Input.DiskSpaceChanged(var space) => SetValue(new() { Kind = Kind.DiskSpaceChanged }, TreeCodec.Write(space)),
+        Input.StateSizesChanged(var sizes) => SetValue(new() { Kind = Kind.StateSizesChanged }, TreeCodec.Write(sizes)),
+        Input.AdmitCommands(var request, var duration) =>
+            SetValue(CreateRequestStep(Kind.AdmitCommands, Seq1(request)), TreeCodec.Write(duration)),
         Input.SnapshotChunkEnded(var isStored, var isAwaited) =>
             SetValue(new() { Kind = Kind.SnapshotChunkEnded }, TreeCodec.Write((isStored, isAwaited))),
         Input.Applied(var index) => new() { Kind = Kind.Applied, Index = index.Value },

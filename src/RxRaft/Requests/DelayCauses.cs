@@ -14,7 +14,7 @@ internal static class DelayCauses
     /// <remarks>The texts are constants, because this runs for each state.</remarks>
     public static string? FindObstacle(NodeState state)
     {
-        var shortage = state.Role is Role.Leader leader ? SpaceShortage.GetAnnounced(state, leader) : state.Space.LeaderShortage;
+        var shortage = SpaceShortage.GetOfCluster(state);
         return shortage == Shortage.Disk ? "commands are rejected, because nodes are short of disk space"
             : shortage == Shortage.FullLog ? "commands are rejected, because logs are full"
             : state.StateMachine.Stall.IsSome ? "requests wait, because its state machine is stalled"

@@ -37,9 +37,14 @@ internal sealed class LocalChannel<TState, TCommand, TResult>(
 
     public void Send(ClientCommand<TResult> command)
     {
-        if (command.Prepared.FindMissingLevel(node.State, part) is null) Submit(command);
+        if (FindRefusal(command.Prepared) is { } refusal) command.OnOutcome(RequestOutcome<TResult>.From(refusal));
+        else if (command.Prepared.FindMissingLevel(node.State, part) is null) Submit(command);
         else CheckLevelAndSubmit(command);
     }
+
+    /// <remarks>RxRaft's own commands pass. An item of an outbox that could not be marked as done would be sent again.</remarks>
+    private RequestOutcome? FindRefusal(PreparedCommand command) =>
+        command.FreesMemory || requests == requests.Internal ? null : StateQuota.FindRefusal(node.State, part);
 
     private void Submit(ClientCommand<TResult> command) => requests.Propose(command, command.Prepared.Key is var (text, callStart)
         ? PreparedCommand.CreateKey(text, node.State.Options, getKeyCapacity(), getElapsedTime(), callAge: node.Now - callStart)

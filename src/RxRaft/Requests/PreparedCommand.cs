@@ -13,6 +13,9 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
     /// <summary>Null if the caller gave none.</summary>
     public CommandKey? Key { get; init; }
 
+    /// <summary>Whether a full state does not stop it. Only a node sets this, never a remote client.</summary>
+    public bool FreesMemory { get; init; }
+
     /// <summary>Serializes a command into the memory of a queue, but does not add it to that queue.</summary>
     /// <remarks>Also deserializes the command, so that the caller gets the exception. Otherwise every node would stop applying.</remarks>
     /// <param name="source">The bytes from which this node has read the command, if any. They must never change.</param>
@@ -20,7 +23,7 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
         IStateMachine<TState, TCommand, TResult> stateMachine, TCommand command, RequestQueue queue, ReadOnlyMemory<byte> source = default)
     {
         var bytes = Serialize(stateMachine.CommandSerializer, command, queue, source);
-        return new(bytes, GetFeatureLevel(stateMachine, command));
+        return new(bytes, GetFeatureLevel(stateMachine, command)) { FreesMemory = stateMachine.FreesMemory(command) };
     }
 
     /// <summary>Returns the level that a command needs, according to the program that has created or read it.</summary>

@@ -111,6 +111,10 @@ internal sealed class CommandHandler<TState, TCommand, TResult>(
             var prepared = PreparedCommand.Create(node.StateMachine, value, machine.Requests.Queue, source: command.Command_.Memory);
             return prepared with { FeatureLevel = Math.Max(prepared.FeatureLevel, command.FeatureLevel) };
         }
+        catch (Exception failure) when (failure.GetBaseException() is OutOfMemoryException)
+        {
+            return new Rejected(RejectionCause.Unspecified, $"{node.Id} has no memory to read the command: try again, or give it more");
+        }
         catch (Exception failure)
         {
             return new Rejected(RejectionCause.InvalidRequest,
@@ -159,7 +163,10 @@ internal sealed class CommandHandler<TState, TCommand, TResult>(
             Latency = node.Telemetry?.ProposalLatency?.Start(),
         };
         if (node.Telemetry is { MeasuresProposals: true } telemetry) _ = telemetry.MeasureProposalAttempt(attempt.ObserveAttempt);
-        machine.Requests.Enqueue(attempt, new Payload.Command(request, command.FirstUnanswered, prepared.Bytes) { Key = key });
+        if (!prepared.FreesMemory && StateQuota.FindRefusal(node.State, node.Part) is { } refusal)
+            attempt.OnOutcome(RequestOutcome<TResult>.From(refusal));
+        else
+            machine.Requests.Enqueue(attempt, new Payload.Command(request, command.FirstUnanswered, prepared.Bytes) { Key = key });
     }
 
     private Reply CreateResult(TResult result)

@@ -27,6 +27,14 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
     /// <summary>Why nothing is applied any more; null while the state machine runs.</summary>
     private Input.ApplyStopped? stopped;
 
+    /// <summary>By how much the state can have grown in the current work item.</summary>
+    private long newBytes;
+
+    /// <summary>Measures the size of the state; by default nothing does.</summary>
+    public StateMeter<TState>? Meter { get; init; }
+
+    public TimeEnvironment Time { get; init; } = TimeEnvironment.Virtual;
+
     /// <summary>Fires the timers; by default they are ignored.</summary>
     public TimerRunner<TState, TCommand, TResult>? Timers { get; init; }
 
@@ -70,7 +78,12 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
 
     public Input.ApplyStopped? Apply(EntryRun run)
     {
+        var allocatedBefore = Time.AllocatedBytes;
         for (var offset = 0; offset < run.Count && stopped is null; offset++) ApplyAndAnswer(run, offset);
+
+        // A short command can add much, and a state can keep the bytes of a command without a copy.
+        if (run.First.Payload is not (Payload.ClockTick or Payload.CheckState))
+            newBytes += run.Size + Time.AllocatedBytes - allocatedBefore;
         return stopped;
     }
 
@@ -84,6 +97,8 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
     public Seq<Input> EndBatch()
     {
         keyMemory.OnBatchApplied(replicatedState.Keys, replicatedState.ElapsedTime);
+        if (newBytes > 0) Meter?.OnChanged(State, newBytes);
+        newBytes = 0;
         var reports = failedCommands;
         failedCommands = [];
         return reports;
@@ -91,7 +106,9 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
 
     public Option<DroppedResults> Restore(Snapshot snapshot, ReadOnlySequence<byte> section)
     {
+        var allocatedBefore = Time.AllocatedBytes;
         Restore(snapshot, ReplicatedStateFormat.Read(stateMachine, section, out var dropped));
+        Meter?.OnChanged(State, section.Length + Time.AllocatedBytes - allocatedBefore);
         return dropped;
     }
 
@@ -116,6 +133,7 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
 
     public void End(Exception? reason)
     {
+        Meter?.Dispose();
         if (reason is null) states.OnCompleted();
         else states.OnError(reason);
     }

@@ -77,6 +77,8 @@ internal static class Samples
         new Input.ForeignPeerFound(S2) { At = node.Now },
         new Input.ReachabilityChanged(NodeSet.Of(S2)) { At = node.Now },
         new Input.DiskSpaceChanged(DiskSpace.Low) { At = node.Now },
+        new Input.StateSizesChanged(new(Seq1(new PartSize("", 100)), Limit: 100)) { At = node.Now },
+        new Input.AdmitCommands(Request(5), TimeSpan.FromMinutes(1)) { At = node.Now },
         new Input.SnapshotChunkEnded(IsStored: true, IsAwaited: true) { At = node.Now },
         new Input.Applied(node.CommitIndex) { At = node.Now },
         new Input.SnapshotTaken(Snapshot) { At = node.Now },

@@ -61,6 +61,8 @@ internal static class GeneratedInputs
             (Input)new Input.TimersDue(term, index, toSeq(commands).Map(command => new Proposal(command)).Strict())),
         Gen.Bool.Select(exists => (Input)new Input.AlarmChanged(AlarmKind.TimerStuck, exists ? "a problem" : None)),
         Gen.Enum<DiskSpace>().Select(space => (Input)new Input.DiskSpaceChanged(space)),
+        Gen.Long.Select(bytes => (Input)new Input.StateSizesChanged(new(Seq1(new PartSize("orders", bytes)), Limit: 100))),
+        GeneratedMessages.Request.Select(request => (Input)new Input.AdmitCommands(request, TimeSpan.FromMinutes(1))),
         Gen.Select(Gen.Bool, Gen.Bool, (isStored, isAwaited) => (Input)new Input.SnapshotChunkEnded(isStored, isAwaited)),
         GeneratedMessages.Index.Select(index => (Input)new Input.Applied(index)),
         Gen.String[Gen.Char.AlphaNumeric, 0, 20].Select(problem => (Input)new Input.SnapshotFailed(problem)),

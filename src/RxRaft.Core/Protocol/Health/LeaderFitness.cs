@@ -91,7 +91,7 @@ internal static class LeaderFitness
 
     private static bool MayTakeOver(NodeState state, Leader leader, NodeId follower) =>
         state.Configuration.IsVoter(follower) && !LeadershipTransfer.HasTriedRecently(state, leader, follower)
-        && !leader.FollowersShortOfSpace.ContainsKey(follower) && leader.Followers[follower].Applied.Load != StateMachineLoad.Blocked;
+        && !SpaceShortage.StopsAllCommands(leader, follower) && leader.Followers[follower].Applied.Load != StateMachineLoad.Blocked;
 
     private static bool IsFitter(NodeState state, Leader leader, Impairment impairment, NodeId node, ApplyProgress follower)
     {

@@ -26,7 +26,21 @@ internal static class SpaceShortage
 
     /// <summary>Returns why the node itself has no room for more commands.</summary>
     public static Shortage GetOwn(NodeState state) =>
-        state.Space.IsShort ? Shortage.Disk : IsLogFull(state) ? Shortage.FullLog : Shortage.None;
+        state.Space.IsShort ? Shortage.Disk
+        : IsLogFull(state) ? Shortage.FullLog
+        : StateQuota.IsFull(state) ? Shortage.FullState
+        : Shortage.None;
+
+    /// <summary>Whether a node with this shortage is unfit. One with a full state is not: it serves as well as the others.</summary>
+    public static bool StopsAllCommands(Shortage shortage) => shortage is Shortage.Disk or Shortage.FullLog;
+
+    /// <inheritdoc cref="StopsAllCommands(Shortage)"/>
+    public static bool StopsAllCommands(Leader leader, NodeId follower) =>
+        StopsAllCommands(leader.FollowersShortOfSpace.Find(follower).IfNone(Shortage.None));
+
+    /// <summary>Returns the shortage that the leader announces, as far as this node knows.</summary>
+    public static Shortage GetOfCluster(NodeState state) =>
+        state.Role is Leader leader ? GetAnnounced(state, leader) : state.Space.LeaderShortage;
 
     /// <summary>Whether no snapshot can shorten the log, and it has reached a multiple of its limit.</summary>
     public static bool IsLogFull(NodeState state, double multiple = 1) =>
@@ -38,12 +52,13 @@ internal static class SpaceShortage
     public static Shortage GetForLeader(NodeState state, Leader leader) =>
         state.Space.IsShort ? Shortage.Disk
         : IsLogFull(state, multiple: 1.25) ? Shortage.FullLog
-        : leader.FollowersShortOfSpace.IsEmpty || !NeedsShortFollower(state, leader) ? Shortage.None
-        : GetShortVoters(state, leader, Shortage.Disk).IsEmpty ? Shortage.FullLog
-        : Shortage.Disk;
+        : !leader.FollowersShortOfSpace.IsEmpty && NeedsUnfitFollower(state, leader) ? GetCauseAtFollowers(state, leader)
+        : StateQuota.IsWaived(state, leader) ? Shortage.None
+        : StateQuota.IsFull(state) || (!leader.FollowersShortOfSpace.IsEmpty && NeedsFullFollower(state, leader)) ? Shortage.FullState
+        : Shortage.None;
 
-    /// <summary>Whether <see cref="GetForLeader"/> has a cause.</summary>
-    public static bool RejectsCommands(NodeState state, Leader leader) => GetForLeader(state, leader) != Shortage.None;
+    /// <summary>Whether <see cref="GetForLeader"/> has a cause that stops all commands.</summary>
+    public static bool RejectsCommands(NodeState state, Leader leader) => StopsAllCommands(GetForLeader(state, leader));
 
     /// <summary>Returns the shortage for which commands fail. None at a leader that hands over, because the next one takes them.</summary>
     public static Shortage GetAnnounced(NodeState state, Leader leader) =>
@@ -92,7 +107,7 @@ internal static class SpaceShortage
     /// </remarks>
     public static bool RefusesAppends(NodeState state) =>
         (state.Space.Disk == DiskSpace.Exhausted && state.Space.RefusedTerm == state.CurrentTerm)
-        || (state.Space.LeaderShortage == Shortage.None && IsLogFull(state));
+        || (!StopsAllCommands(state.Space.LeaderShortage) && IsLogFull(state));
 
     private static NodeIds GetShortVoters(NodeState state, Leader leader, Shortage shortage) =>
         NodeSet.From(leader.FollowersShortOfSpace.Filter((node, cause) => cause == shortage && state.Configuration.IsVoter(node)).Keys);
@@ -100,10 +115,20 @@ internal static class SpaceShortage
     private static bool HasNewCommand(RaftLog log, AppendEntries request) =>
         request.Entries.Exists(entry => entry.Payload is Payload.Command && !log.Contains(entry.Position));
 
-    private static bool NeedsShortFollower(NodeState state, Leader leader) =>
-        leader.FollowersShortOfSpace.Keys.Exists(state.Configuration.IsVoter)
+    private static Shortage GetCauseAtFollowers(NodeState state, Leader leader) =>
+        GetShortVoters(state, leader, Shortage.Disk).IsEmpty ? Shortage.FullLog : Shortage.Disk;
+
+    private static bool NeedsUnfitFollower(NodeState state, Leader leader) =>
+        NeedsShortFollower(state, leader, follower => StopsAllCommands(leader, follower));
+
+    // The report of a silent follower says nothing about the state now: data may have been removed since.
+    private static bool NeedsFullFollower(NodeState state, Leader leader) => NeedsShortFollower(
+        state, leader, follower => leader.FollowersShortOfSpace.ContainsKey(follower) && !IsSilent(state, leader, follower));
+
+    private static bool NeedsShortFollower(NodeState state, Leader leader, Func<NodeId, bool> isShort) =>
+        leader.FollowersShortOfSpace.Keys.Exists(follower => state.Configuration.IsVoter(follower) && isShort(follower))
         && !state.Configuration.GetQuorumValue(voter =>
-            voter == state.Self || (!leader.FollowersShortOfSpace.ContainsKey(voter) && !IsSilent(state, leader, voter)
+            voter == state.Self || (!isShort(voter) && !IsSilent(state, leader, voter)
                 && KeepsUp(state, leader.Followers[voter])));
 
     private static bool IsSilent(NodeState state, Leader leader, NodeId follower) =>

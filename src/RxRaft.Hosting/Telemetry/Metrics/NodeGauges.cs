@@ -32,6 +32,11 @@ internal static class NodeGauges
         meter.CreateObservableUpDownCounter(
             "rxraft.role", () => Measure(MeasureRole), "{node}", "1 for the current role of the node, 0 for the others");
         meter.CreateObservableGauge(
+            "rxraft.state.size", () => Measure(MeasureStateSizes), "By", "Estimated memory of a state, by rxraft.part.name");
+        meter.CreateObservableGauge(
+            "rxraft.state.room", () => Measure(state => StateQuota.GetRoom(state) is { } room ? [new(room)] : []), "By",
+            "By how much all states together can grow until commands are rejected");
+        meter.CreateObservableGauge(
             "rxraft.follower.lag", () => Measure(MeasureFollowerLag), "{entry}",
             "On the leader: entries that a follower is not known to have, by rxraft.peer.id");
         meter.CreateObservableGauge(
@@ -75,6 +80,9 @@ internal static class NodeGauges
 
     private static Seq<Measurement<long>> MeasureTolerance(NodeState state, Func<FailureTolerance, long> getValue) =>
         FailureTolerance.Of(state).Map(tolerance => new Measurement<long>(getValue(tolerance))).ToSeq();
+
+    private static IEnumerable<Measurement<long>> MeasureStateSizes(NodeState state) => (state.Space.Sizes?.Parts ?? [])
+        .Map(size => new Measurement<long>(size.Bytes, RaftMetrics.Tag("rxraft.part.name", ClientPermissions.GetName(size.Part))));
 
     private static IEnumerable<Measurement<long>> MeasureRole(NodeState state)
     {

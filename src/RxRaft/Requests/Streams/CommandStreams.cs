@@ -45,7 +45,8 @@ internal sealed class CommandStreams<TCommand, TResult>(
 
     /// <summary>Returns whether a stream waits and tries again. A cluster without space is an outage too, and has an alarm.</summary>
     public static bool IsTemporary<T>(RequestOutcome<T> outcome) =>
-        outcome.IsRetryable || outcome is RequestOutcome<T>.Rejected(RejectionCause.LowDiskSpace or RejectionCause.LogFull, _);
+        outcome.IsRetryable
+        || outcome is RequestOutcome<T>.Rejected(RejectionCause.LowDiskSpace or RejectionCause.LogFull or RejectionCause.StateFull, _);
 
     public static StreamName CheckName(string name)
     {

@@ -15,6 +15,8 @@ internal abstract class CommandKind<TState>(RaftCommandAttribute declaration, Ty
 
     public int FeatureLevel => declaration.FeatureLevel;
 
+    public bool FreesMemory => declaration.FreesMemory;
+
     public Type Type => type;
 
     public Type ResultType => resultType;

@@ -39,6 +39,9 @@ public abstract class JsonStateMachine<TState>
     // An override of GetFeatureLevel for one new member must not hide the levels that the commands declare.
     int IStateMachine<TState, ICommand<TState>, RaftResult>.GetFeatureLevel(ICommand<TState> command) => GetHighestLevel(command);
 
+    bool IStateMachine<TState, ICommand<TState>, RaftResult>.FreesMemory(ICommand<TState> command) =>
+        commands[command.GetType()].FreesMemory || FreesMemory(command);
+
     private int GetHighestLevel(ICommand<TState> command)
     {
         var kind = commands[command.GetType()];

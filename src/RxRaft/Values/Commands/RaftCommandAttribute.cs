@@ -10,4 +10,8 @@ public sealed class RaftCommandAttribute(string name) : Attribute
 
     /// <summary>The feature level that has introduced the command. Until it is active, the command is rejected. By default 1.</summary>
     public int FeatureLevel { get; init; } = 1;
+
+    /// <summary>Whether the command is accepted although the state is full, because it removes data. By default false.</summary>
+    /// <remarks>See <see cref="IStateMachine{TState, TCommand, TResult}.FreesMemory"/>.</remarks>
+    public bool FreesMemory { get; init; }
 }

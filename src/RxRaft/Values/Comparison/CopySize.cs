@@ -1,5 +1,6 @@
 using System.Collections.Generic;
 using System.Collections.Immutable;
+using System.Linq;
 
 namespace RxRaft;
 
@@ -8,28 +9,32 @@ namespace RxRaft;
 /// <param name="Sharing">For a copy that shares the <see cref="LargeDictionaries"/>.</param>
 internal readonly record struct CopySize(long Whole, long Sharing)
 {
-    private const int FieldBytes = 8, ObjectBytes = 24, NodeBytes = 40;
+    private const int FieldBytes = 8, ObjectBytes = 24, ArrayBytes = 32, StringBytes = 36, NodeBytes = 48;
 
     public static CopySize OfNull => Of(FieldBytes);
 
     /// <summary>Estimates a value without its parts.</summary>
     public static CopySize Estimate(object value, ValueShape shape) => Of(value switch
     {
-        string text => ObjectBytes + sizeof(char) * (long)text.Length,
-        ReadOnlyMemory<byte> bytes => ObjectBytes + bytes.Length,
+        string text => StringBytes + sizeof(char) * (long)text.Length,
+        ReadOnlyMemory<byte> bytes => ArrayBytes + bytes.Length,
+        Memory<byte> bytes => ArrayBytes + bytes.Length,
+        Google.Protobuf.ByteString bytes => ObjectBytes + ArrayBytes + bytes.Length,
         ImmutableArray<byte> { IsDefault: true } => FieldBytes,
-        IReadOnlyCollection<byte> bytes => ObjectBytes + bytes.Count,
         bool or byte => sizeof(byte),
         char or short => sizeof(short),
         int or float or Enum => sizeof(int),
         decimal or Guid or DateTimeOffset => sizeof(decimal),
-        ValueType => shape.GetScalarDigest is null ? 0 : FieldBytes,
-        _ => ObjectBytes,
+        _ when shape.GetScalarDigest is null => value is not ValueType ? ObjectBytes : shape.GetItems is null ? 0 : FieldBytes,
+        IEnumerable<byte> bytes => ArrayBytes + Enumerable.Count(bytes),
+        ValueType => FieldBytes,
+        _ => ObjectBytes + sizeof(char) * (value.ToString()?.Length ?? 0L),        // such as a Uri
     });
 
     /// <summary>Estimates what a collection needs beside its items.</summary>
     public static CopySize EstimateNodes(object collection, int itemCount) =>
-        itemCount == 0 || IsArray(collection.GetType()) ? default : Of((long)itemCount * NodeBytes);
+        itemCount == 0 || collection is IOptional ? default
+        : Of(ObjectBytes + (IsArray(collection.GetType()) ? 0 : (long)itemCount * NodeBytes));
 
     /// <summary>Returns the size of these items in a dictionary that can be shared. Only its first items are copied.</summary>
     public CopySize ForSharedDictionary(int itemCount) => this with { Sharing = Sharing / itemCount * LargeDictionaries.MaxCopiedItems };
@@ -38,7 +43,8 @@ internal readonly record struct CopySize(long Whole, long Sharing)
 
     public static CopySize operator -(CopySize left, CopySize right) => new(left.Whole - right.Whole, left.Sharing - right.Sharing);
 
-    private static CopySize Of(long bytes) => new(bytes, bytes);
+    /// <summary>Returns the size of a value that shares nothing.</summary>
+    public static CopySize Of(long bytes) => new(bytes, bytes);
 
     /// <summary>Whether a collection stores its items side by side, without nodes.</summary>
     public static bool IsArray(Type type) => type.IsArray

@@ -25,6 +25,8 @@ internal abstract class StateMachineWrapper<TState, TCommand, TResult>(IStateMac
 
     public virtual int GetFeatureLevel(TCommand command) => inner.GetFeatureLevel(command);
 
+    public bool FreesMemory(TCommand command) => inner.FreesMemory(command);
+
     public virtual TState UpgradeState(TState state, int featureLevel) => inner.UpgradeState(state, featureLevel);
 
     public virtual TState ApplyRestore(TState state, bool isClone, ApplyContext context) => inner.ApplyRestore(state, isClone, context);

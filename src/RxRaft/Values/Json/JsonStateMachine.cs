@@ -51,6 +51,9 @@ public abstract class JsonStateMachine<TState, TCommand, TResult> : IStateMachin
     public virtual int GetFeatureLevel(TCommand command) => 1;
 
     /// <inheritdoc/>
+    public virtual bool FreesMemory(TCommand command) => false;
+
+    /// <inheritdoc/>
     public virtual TState UpgradeState(TState state, int featureLevel) => state;
 
     /// <inheritdoc/>

@@ -1,0 +1,80 @@
+using static RxRaft.Protocol.Role;
+
+namespace RxRaft.Protocol;
+
+/// <summary>Decides when the states of a node are a <see cref="Shortage.FullState"/>, and which commands that stops.</summary>
+/// <remarks>
+/// <see cref="SpaceShortage"/> spreads it like a full disk. But the algorithm sees only the bytes of a command, so the node that has read
+/// the command refuses it, before it becomes a proposal. Nodes may measure different sizes: what is in the log is always applied.
+/// </remarks>
+internal static class StateQuota
+{
+    private static readonly TimeSpan MaxWaiver = TimeSpan.FromHours(1);
+
+    public static bool IsFull(NodeState state) => state.HasAlarm(AlarmKind.StateFull);
+
+    /// <summary>Returns the bytes by which the states can grow until they are full; null if they have not been measured.</summary>
+    public static long? GetRoom(NodeState state) => IsFull(state) ? 0 : state.Space.Sizes?.Limit - state.Space.Sizes?.Total;
+
+    /// <summary>Raises or ends the alarms. Each ends a margin below its start, so that it does not flap.</summary>
+    public static Transition OnMeasured(NodeState state, StateSizes sizes)
+    {
+        var (warningLevel, margin) = (sizes.Limit / 4 * 3, GetMargin(sizes));
+        var wasWarned = IsFull(state) || state.HasAlarm(AlarmKind.StateNearlyFull);
+        var isFull = sizes.Total >= sizes.Limit - (IsFull(state) ? margin : 0);
+        var isNearlyFull = !isFull && sizes.Total >= warningLevel - (wasWarned ? margin : 0);
+
+        var measured = state with { Space = state.Space with { Sizes = sizes } };
+        return SetAlarm(measured, AlarmKind.StateNearlyFull, isNearlyFull, () => DescribeNearlyFull(sizes))
+            .Then(now => SetAlarm(now, AlarmKind.StateFull, isFull, () => DescribeFull(sizes)));
+    }
+
+    /// <summary>Admits all commands for a while. That includes the writers that have filled the state, so growth ends it, too.</summary>
+    public static Transition OnAdmitCommands(NodeState state, RequestId request, TimeSpan duration)
+    {
+        if (duration < TimeSpan.Zero || duration > MaxWaiver)
+            return state.Reject(request, RejectionCause.InvalidValue, $"the duration is {duration}: it must be from 0 to one hour");
+        if (state.Role is not Leader leader) return state.Answer(request, new RequestOutcome.NotLeader(state.LeaderId));
+        if (state.Space.Sizes is not { } sizes)
+            return state.Reject(request, RejectionCause.NoState, $"{state.Self} has not measured its state yet: try again");
+
+        var waiver = new QuotaWaiver(state.Now + duration, sizes.Total + GetMargin(sizes));
+        return (state with { Role = leader with { QuotaWaiver = waiver } }).Answer(request, new RequestOutcome.Done());
+    }
+
+    public static bool IsWaived(NodeState state, Leader leader) =>
+        leader.QuotaWaiver is { } waiver && state.Now < waiver.End && state.Space.Sizes?.Total < waiver.MaxBytes;
+
+    /// <summary>Returns the outcome of a command that frees no memory; null if it may be proposed.</summary>
+    public static RequestOutcome? FindRefusal(NodeState state, string part) =>
+        state.LeaderId.IsSome && SpaceShortage.GetOfCluster(state) == Shortage.FullState ? RefuseIfLarge(state, part) : null;
+
+    /// <remarks>A small part is not the cause, and the application may need it for the repair.</remarks>
+    private static RequestOutcome? RefuseIfLarge(NodeState state, string part)
+    {
+        if (state.Space.Sizes is not { } sizes || sizes.Find(part).Case is not long bytes)
+            return new RequestOutcome.Busy($"the cluster's state is full, and {state.Self} has not measured its parts yet");
+        if (bytes < sizes.Total / 8 && sizes.Parts.Exists(other => other.Bytes > bytes)) return null;
+
+        return new RequestOutcome.Rejected(RejectionCause.StateFull,
+            $"the state is full at about {TextFormat.Bytes(sizes.Total)}, so only commands with FreesMemory are accepted; "
+            + "remove data with those, or with others after 'rxraft admit'");
+    }
+
+    private static long GetMargin(StateSizes sizes) => Math.Max(1, sizes.Limit / 16);
+
+    /// <summary>An active alarm keeps its text, because each new one is logged.</summary>
+    private static Transition SetAlarm(NodeState state, AlarmKind kind, bool isActive, Func<string> describe) =>
+        !isActive ? state.ClearAlarm(kind)
+        : state.HasAlarm(kind) ? state.ToTransition()
+        : state.RaiseAlarm(kind, describe());
+
+    private static string DescribeNearlyFull(StateSizes sizes) =>
+        $"The state has reached three quarters of {TextFormat.Bytes(sizes.Limit)} (MaxStateBytes), at which commands are rejected. "
+        + "Remove data, or give the nodes more memory";
+
+    private static string DescribeFull(StateSizes sizes) =>
+        $"The state has reached {TextFormat.Bytes(sizes.Limit)} (MaxStateBytes), so commands that need this node are rejected unless they "
+        + $"free memory. Remove data until it is below {TextFormat.Bytes(sizes.Limit - GetMargin(sizes))}, if necessary after "
+        + "'rxraft admit', or give the nodes more memory";
+}

@@ -1,0 +1,24 @@
+namespace RxRaft.Protocol;
+
+/// <summary>The memory that the states of a node need, as it has last measured them.</summary>
+/// <param name="Parts">One item for each state machine that has been measured.</param>
+/// <param name="Limit">The <see cref="Limits.MaxStateBytes"/> in force.</param>
+[Experimental("RXRAFT001")]
+public sealed record StateSizes(Seq<PartSize> Parts, long Limit)
+{
+    internal long Total => Parts.Fold(0L, static (sum, part) => sum + part.Bytes);
+
+    internal Option<long> Find(string part) => Parts.Find(size => size.Part == part).Map(size => size.Bytes);
+}
+
+/// <summary>The memory that the state of one state machine needs.</summary>
+/// <param name="Part">The name of the part; empty for the main state machine.</param>
+/// <param name="Bytes">An estimate for the state as it is read from a snapshot.</param>
+[Experimental("RXRAFT001")]
+public sealed record PartSize(string Part, long Bytes);
+
+/// <summary>An operator's permission to take all commands although the state is full.</summary>
+/// <param name="End">When it ends.</param>
+/// <param name="MaxBytes">The size of all states at which it ends earlier.</param>
+[Experimental("RXRAFT001")]
+public sealed record QuotaWaiver(MonotonicTime End, long MaxBytes);

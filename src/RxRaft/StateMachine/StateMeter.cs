@@ -1,0 +1,108 @@
+using System.Reactive.Concurrency;
+using System.Reactive.Disposables;
+using System.Threading;
+
+namespace RxRaft;
+
+/// <summary>Measures the state of one state machine in the background, after it has changed. Thread-safe.</summary>
+/// <remarks>
+/// It walks the state itself, because the size of the heap includes garbage and the rest of the application. A walk takes time in
+/// proportion to the state, so it is rare unless the limit could be near.
+/// </remarks>
+/// <param name="measure">Walks a state. It may throw.</param>
+/// <param name="memory">Gets the sizes.</param>
+/// <param name="timers">Ends the pauses, and times the walks.</param>
+/// <param name="background">Runs the walks.</param>
+internal sealed class StateMeter<TState>(
+    string part, Func<TState, CopySize> measure, StateMemory memory, IScheduler timers, IScheduler background) : IDisposable
+{
+    /// <summary>Pauses as multiples of the last walk, which limits the walks to 1 % and to 20 % of a processor.</summary>
+    private const int LongPause = 100, ShortPause = 4;
+
+    private static readonly TimeSpan MinLongPause = TimeSpan.FromSeconds(1), MinShortPause = TimeSpan.FromMilliseconds(50);
+
+    private readonly Lock gate = new();
+    private readonly SerialDisposable timer = new();
+    private readonly IStopwatch clock = timers.StartStopwatch();
+    private TState? latest;
+    private CopySize size;
+    private long maxGrowth, lastGrowth;
+    private TimeSpan lastEnd = -MinLongPause, lastDuration, plannedStart = TimeSpan.MaxValue;
+    private bool hasChanged, isRunning;
+
+    /// <summary>Takes a new state.</summary>
+    /// <param name="newBytes">By how much it can have grown.</param>
+    public void OnChanged(TState state, long newBytes)
+    {
+        lock (gate)
+        {
+            (latest, hasChanged) = (state, true);
+            maxGrowth += newBytes;
+            PlanWalk();
+        }
+    }
+
+    /// <summary>Starts no more walks.</summary>
+    public void Dispose()
+    {
+        lock (gate) timer.Dispose();
+    }
+
+    private TimeSpan GetPause()
+    {
+        var (room, margin) = (memory.Limit - memory.Total, memory.Limit / 16);
+        var mayBeFillingUp = maxGrowth > Math.Max(room / 2, margin);
+        if (mayBeFillingUp && lastGrowth > margin / 16) return TimeSpan.Zero;
+
+        // At the limit, writers wait for the news that data was removed.
+        return mayBeFillingUp || room <= margin
+            ? Durations.Max(MinShortPause, ShortPause * lastDuration)
+            : Durations.Max(MinLongPause, LongPause * lastDuration);
+    }
+
+    private void PlanWalk()
+    {
+        if (isRunning || !hasChanged || timer.IsDisposed) return;
+
+        var start = lastEnd + GetPause();
+        if (start >= plannedStart) return;
+
+        plannedStart = start;
+        timer.Disposable = timers.Schedule(Durations.Max(TimeSpan.Zero, start - clock.Elapsed), () => background.Schedule(Walk));
+    }
+
+    private void Walk()
+    {
+        TState state;
+        lock (gate)
+        {
+            if (isRunning || !hasChanged || timer.IsDisposed) return;
+
+            (state, latest) = (latest!, default);
+            (isRunning, hasChanged, maxGrowth, plannedStart) = (true, false, 0, TimeSpan.MaxValue);
+        }
+
+        var start = clock.Elapsed;
+        var measured = TryMeasure(state);
+        var end = clock.Elapsed;
+        memory.Set(part, measured);
+        lock (gate)
+        {
+            lastGrowth = measured.Whole - size.Whole;
+            (size, lastEnd, lastDuration, isRunning) = (measured, end, end - start, false);
+            PlanWalk();
+        }
+    }
+
+    private CopySize TryMeasure(TState state)
+    {
+        try
+        {
+            return measure(state);
+        }
+        catch (Exception)
+        {
+            return size;        // snapshots run the same code, and report the cause
+        }
+    }
+}

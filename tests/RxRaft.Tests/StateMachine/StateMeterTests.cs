@@ -1,0 +1,94 @@
+using System.Collections.Generic;
+using Microsoft.Reactive.Testing;
+
+namespace RxRaft.Tests;
+
+/// <summary>When a state is measured. Here a state is just its size, a walk takes a second, and the limit is 1,000.</summary>
+public sealed class StateMeterTests : IDisposable
+{
+    private readonly TestScheduler scheduler = new();
+    private readonly List<long> walked = [];
+    private readonly StateMemory memory = new(maxBytes: 1_000, long.MaxValue, report: _ => { });
+    private readonly StateMeter<long> meter;
+
+    public StateMeterTests() => meter = new("", Walk, memory, scheduler, scheduler);
+
+    public void Dispose() => meter.Dispose();
+
+    [Fact]
+    public void State_that_does_not_change_is_measured_once()
+    {
+        Change(to: 100, allocated: 100, thenSeconds: 1_000);
+
+        Assert.Equal([100], walked);
+    }
+
+    [Fact]
+    public void Walks_far_from_the_limit_take_a_hundredth_of_the_time()
+    {
+        for (var i = 0; i < 100; i++) Change(to: i, allocated: 1, thenSeconds: 10);
+
+        Assert.Equal(10, walked.Count);
+    }
+
+    [Fact]
+    public void Fast_growth_is_measured_without_a_pause()
+    {
+        Change(to: 100, allocated: 100, thenSeconds: 2);
+        Change(to: 700, allocated: 600, thenSeconds: 2);
+
+        Assert.Equal(700, memory.Total);
+    }
+
+    [Fact]
+    public void Garbage_does_not_count_and_causes_walks_for_a_fifth_of_the_time()
+    {
+        for (var i = 0; i < 50; i++) Change(to: 100, allocated: 1_000_000, thenSeconds: 2);
+
+        Assert.Equal(100, memory.Total);
+        Assert.InRange(walked.Count, 15, 22);
+    }
+
+    [Fact]
+    public void Removal_at_the_limit_is_noticed_soon()
+    {
+        Change(to: 1_000, allocated: 1_000, thenSeconds: 2);
+        Change(to: 10, allocated: 1, thenSeconds: 5);
+
+        Assert.Equal(10, memory.Total);
+    }
+
+    [Fact]
+    public void Walk_that_fails_keeps_the_last_size()
+    {
+        Change(to: 100, allocated: 100, thenSeconds: 200);
+        Change(to: -1, allocated: 1, thenSeconds: 200);
+
+        Assert.Equal((2, 100), (walked.Count, memory.Total));
+    }
+
+    [Theory]
+    [InlineData(0, 300)]
+    [InlineData(100, 200)]
+    public void Default_limit_leaves_room_for_the_copy_that_checks_a_snapshot(long copied, long limit)
+    {
+        var byDefault = new StateMemory(maxBytes: null, memoryBytes: 800, report: _ => { });
+
+        byDefault.Set("", new(Whole: 100, Sharing: copied));
+
+        Assert.Equal(limit, byDefault.Limit);
+    }
+
+    private CopySize Walk(long state)
+    {
+        walked.Add(state);
+        scheduler.Sleep(TimeSpan.TicksPerSecond);
+        return state >= 0 ? CopySize.Of(state) : throw new InvalidOperationException();
+    }
+
+    private void Change(long to, long allocated, int thenSeconds)
+    {
+        meter.OnChanged(to, allocated);
+        scheduler.AdvanceBy(thenSeconds * TimeSpan.TicksPerSecond);
+    }
+}
