@@ -42,7 +42,7 @@ public sealed class StreamedSnapshotTests
 
         Assert.Equal(State.OrderBy(item => item.Key, StringComparer.Ordinal), read.State.OrderBy(item => item.Key, StringComparer.Ordinal));
         Assert.Equal(SnapshotChecksums.BlockSize, longestRead);
-        Assert.InRange(bytesRead, 2 * bytes.Length, 4 * bytes.Length);      // System.Text.Json first looks for the end of a value
+        Assert.InRange(bytesRead, bytes.Length, 1.1 * bytes.Length);
     }
 
     [Fact]

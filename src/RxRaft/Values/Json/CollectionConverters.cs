@@ -229,19 +229,27 @@ internal sealed class CollectionConverters(bool writesKinds) : JsonConverterFact
         private readonly JsonTypeInfo<IReadOnlyDictionary<TKey, TValue>> readOnly = settings.Configure(
             JsonMetadataServices.CreateIReadOnlyDictionaryInfo<IReadOnlyDictionary<TKey, TValue>, TKey, TValue>(settings.Options, new()));
 
-        private readonly JsonTypeInfo<LargeDictionaries.Collector<TKey, TValue>> collector = settings.Configure(
-            JsonMetadataServices.CreateIDictionaryInfo<LargeDictionaries.Collector<TKey, TValue>, TKey, TValue>(
-                settings.Options, new() { ObjectCreator = () => [] }));
+        private readonly JsonTypeInfo<LargeDictionaries.Collector<TKey, TValue>> collector =
+            settings.Configure(CreateCollectorContract(settings.Options));
 
         private bool? areKeysNames;
+
+        static DictionaryConverter() => SinglePassJson.AddContract(CreateCollectorContract);
 
         private JsonTypeInfo<JsonPair<TKey, TValue>> Pair => field ??= JsonPair<TKey, TValue>.CreateContract(dictionary.Options);
 
         protected override bool CanCreate(CollectionLabel label) => DictionaryFactory<TKey, TValue>.CanCreate(label);
 
-        protected override object ReadItems(ref Utf8JsonReader reader, CollectionLabel label) => LargeDictionaries.MayShare(label)
-            ? ReadEntries(ref reader, collector).Complete(label)
-            : DictionaryFactory<TKey, TValue>.Create(label, ReadEntries(ref reader, dictionary));
+        protected override object ReadItems(ref Utf8JsonReader reader, CollectionLabel label)
+        {
+            if (!LargeDictionaries.IsImmutable(label))
+                return DictionaryFactory<TKey, TValue>.Create(label, ReadEntries(ref reader, dictionary));
+
+            var entries = SinglePassJson.IsActive && collector.NumberHandling is null && reader.TokenType == JsonTokenType.StartObject
+                ? SinglePassJson.ReadValue(ref reader, collector.Options.GetContract<LargeDictionaries.Collector<TKey, TValue>>())
+                : ReadEntries(ref reader, collector);
+            return entries.Complete(label);
+        }
 
         protected override void WriteItems(Utf8JsonWriter writer, TCollection value)
         {
@@ -256,6 +264,10 @@ internal sealed class CollectionConverters(bool writesKinds) : JsonConverterFact
             foreach (var (key, item) in value) JsonSerializer.Serialize(writer, new() { Key = key, Value = item }, Pair);
             writer.WriteEndArray();
         }
+
+        private static JsonTypeInfo<LargeDictionaries.Collector<TKey, TValue>> CreateCollectorContract(JsonSerializerOptions options) =>
+            JsonMetadataServices.CreateIDictionaryInfo<LargeDictionaries.Collector<TKey, TValue>, TKey, TValue>(
+                options, new() { ObjectCreator = () => [] });
 
         private T ReadEntries<T>(ref Utf8JsonReader reader, JsonTypeInfo<T> contract) where T : IDictionary<TKey, TValue>
         {

@@ -26,7 +26,7 @@ internal sealed class LargeDictionaries
     public bool CanBeShared => byItems.Count > 0 && !areItemsMutable;
 
     /// <summary>Whether a dictionary with this label must be read into a <see cref="Collector{TKey, TValue}"/>.</summary>
-    public static bool MayShare(CollectionLabel label) => current is not null && IsImmutable(label.Name);
+    public static bool IsImmutable(CollectionLabel label) => label.Name is nameof(ImmutableDictionary) or nameof(ImmutableSortedDictionary);
 
     /// <summary>Adds a part of the state, if it is such a dictionary.</summary>
     /// <param name="collection">Any collection.</param>
@@ -36,7 +36,7 @@ internal sealed class LargeDictionaries
     /// <returns>Whether it is one.</returns>
     public bool AddIfLarge(object collection, ulong itemsDigest, ulong digest, bool hasMutableParts)
     {
-        if (collection is not IDictionary || CollectionLabel.Find(collection) is not { } label || !IsImmutable(label.Name)) return false;
+        if (collection is not IDictionary || CollectionLabel.Find(collection) is not { } label || !IsImmutable(label)) return false;
         if (((IDictionary)collection).Count <= MaxCopiedItems) return false;
 
         byItems[(label, itemsDigest)] = collection;
@@ -64,12 +64,10 @@ internal sealed class LargeDictionaries
         }
     }
 
-    private static bool IsImmutable(string name) => name is nameof(ImmutableDictionary) or nameof(ImmutableSortedDictionary);
-
-    /// <summary>Gets the items from System.Text.Json. It keeps the first ones, and then only their digest.</summary>
+    /// <summary>Gets the items from System.Text.Json. In <see cref="ShareWith"/> it keeps the first ones, and then only a digest.</summary>
     public sealed class Collector<TKey, TValue> : Dictionary<TKey, TValue>, IDictionary<TKey, TValue> where TKey : notnull
     {
-        private readonly LargeDictionaries originals = current!;
+        private readonly LargeDictionaries? originals = current;
         private ValueDigest? itemDigests;
         private ulong orderedDigest;
         private ulong unorderedDigest;
@@ -89,13 +87,13 @@ internal sealed class LargeDictionaries
             if (itemDigests is null) return DictionaryFactory<TKey, TValue>.Create(label, this);
 
             var digest = label.Name is nameof(ImmutableSortedDictionary) ? orderedDigest : unorderedDigest;
-            return originals.byItems.GetValueOrDefault((label, digest)) as IDictionary<TKey, TValue>
+            return originals!.byItems.GetValueOrDefault((label, digest)) as IDictionary<TKey, TValue>
                 ?? throw new JsonException("The state has no dictionary with these items");
         }
 
         private void Collect(TKey key, TValue value)
         {
-            if (Count < MaxCopiedItems)
+            if (originals is null || Count < MaxCopiedItems)
             {
                 this[key] = value;
                 return;

@@ -50,7 +50,8 @@ internal static class StateJson
         options.Converters.Add(collections);
 
         // A source-generated resolver does not know the types that the extensions need.
-        options.TypeInfoResolver = JsonTypeInfoResolver.Combine(options.TypeInfoResolver, FallbackContracts.Resolver, new CaseContracts())
+        options.TypeInfoResolver = JsonTypeInfoResolver
+            .Combine(new SinglePassJson(), options.TypeInfoResolver, FallbackContracts.Resolver, new CaseContracts())
             .WithAddedModifier(IncludeTupleItems)
             .WithAddedModifier(OmitEndlessProperties)
             .WithAddedModifier(ErrorConverter.OmitComputedProperties)

@@ -80,7 +80,7 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>
 
     /// <inheritdoc/>
     /// <exception cref="JsonException">As for <see cref="Deserialize"/>.</exception>
-    public T DeserializeSequence(ReadOnlySequence<byte> bytes) => Read(bytes, ReadSequence);
+    public T DeserializeSequence(ReadOnlySequence<byte> bytes) => Read(bytes, SinglePassJson.ReadDocument);
 
     /// <remarks>One doubtful type of command must not slow down the others.</remarks>
     private bool NeedsComparison(T value) =>
@@ -126,18 +126,5 @@ public sealed class SystemTextJsonSerializer<T> : ISerializer<T>
 
             throw MissingMembers.Explain(failure);
         }
-    }
-
-    private static T ReadSequence(ReadOnlySequence<byte> bytes, JsonTypeInfo<T> contract)
-    {
-        var options = contract.Options;
-        var reader = new Utf8JsonReader(bytes, new JsonReaderOptions
-        {
-            AllowTrailingCommas = options.AllowTrailingCommas,
-            CommentHandling = options.ReadCommentHandling,
-            MaxDepth = options.MaxDepth,
-        });
-        var value = JsonSerializer.Deserialize(ref reader, contract)!;
-        return reader.Read() ? throw new JsonException("More JSON follows the value") : value;
     }
 }
