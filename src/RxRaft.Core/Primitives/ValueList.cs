@@ -44,6 +44,10 @@ internal static class ValueListExtensions
     public static IReadOnlyList<T> ToValueList<T>(this Seq<T> items) =>
         items.IsEmpty ? ValueList<T>.Empty : ToValueList(items.AsEnumerable());
 
+    /// <summary>Compares the items in their order. LanguageExt's <c>SequenceEqual</c> would start its scan of all types.</summary>
+    public static bool HasSameItems<T>(this IEnumerable<T> items, IEnumerable<T> others) =>
+        items.ToValueList().Equals(others.ToValueList());
+
     /// <summary>Copies the ids in ascending order, each once.</summary>
     public static IReadOnlyList<NodeId> ToSortedIds(this IEnumerable<NodeId> ids) => NodeSet.From(ids).ToValueList();
 }

@@ -69,6 +69,16 @@ public sealed record NodeMetadata(
     /// <summary>The latest digest for <see cref="ProtocolOptions.CheckReplay"/>; null if there is none.</summary>
     public ReplayDigest? ReplayDigest { get; init; }
 
+    /// <summary>Whether all members are equal. The generated method would start LanguageExt's scan of all types.</summary>
+    public bool Equals(NodeMetadata? other) =>
+        other is not null && Info == other.Info && PromisedTimeout == other.PromisedTimeout
+        && FirstConfiguration == other.FirstConfiguration && AbandonedDisk.IsSameAs(other.AbandonedDisk)
+        && ReplayDigest == other.ReplayDigest && ReplacedDisks.HasSameItems(other.ReplacedDisks)
+        && Peers.Keys.HasSameItems(other.Peers.Keys) && Peers.Values.HasSameItems(other.Peers.Values);
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => Info.Disk.GetHashCode();
+
     /// <summary>Creates the metadata of a disk on which no node has started yet.</summary>
     internal static NodeMetadata CreateBlank(DiskId disk) =>
         new(NodeInfo.None with { Disk = disk }, Peers: [], PromisedTimeout: TimeSpan.Zero, ClusterConfiguration.Empty);

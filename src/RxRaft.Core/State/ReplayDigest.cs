@@ -4,7 +4,15 @@ namespace RxRaft.Protocol;
 /// <param name="LastApplied">The entry after which the states were read.</param>
 /// <param name="Parts">One digest for each active state machine.</param>
 [Experimental("RXRAFT001")]
-public sealed record ReplayDigest(LogPosition LastApplied, Seq<PartDigest> Parts);
+public sealed record ReplayDigest(LogPosition LastApplied, Seq<PartDigest> Parts)
+{
+    /// <summary>Whether all members are equal. The generated method would start LanguageExt's scan of all types.</summary>
+    public bool Equals(ReplayDigest? other) =>
+        other is not null && LastApplied == other.LastApplied && Parts.HasSameItems(other.Parts);
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => LastApplied.GetHashCode();
+}
 
 /// <summary>The digests of one state.</summary>
 /// <param name="Part">The name of the state machine.</param>

@@ -17,13 +17,17 @@ internal sealed record Supervisor(bool ReportsProgress = false) : IReducer<Super
     /// <remarks>It is above the usual timeouts: 100 s for <c>HttpClient</c>, and 130 s for a TCP connect on Linux.</remarks>
     public static readonly TimeSpan LongRun = TimeSpan.FromMinutes(3);
 
+    // Not stored as options, whose equality would start LanguageExt's scan of all types. A dictionary compares each new value.
+    private readonly long? token, grantedToken, finishedToken;
+    private readonly FailureStreak? failures;
+
     public WorkPhase Phase { get; private init; } = new WorkPhase.Idle();
 
     /// <summary>The fencing token of the lease, while that is held.</summary>
-    public Option<long> Token { get; private init; }
+    public Option<long> Token { get => token.ToOption(); private init => token = value.ToNullable(); }
 
     /// <summary>The failures since the latest progress, including those at earlier owners.</summary>
-    public Option<FailureStreak> Failures { get; private init; }
+    public Option<FailureStreak> Failures { get => Optional(failures!); private init => failures = value.Case as FailureStreak; }
 
     /// <summary>Whether the work has failed, or was granted with a history, and has made no progress since.</summary>
     public bool AwaitsProgress { get; private init; }
@@ -53,10 +57,10 @@ internal sealed record Supervisor(bool ReportsProgress = false) : IReducer<Super
     private MonotonicTime NotBefore { get; init; }
 
     /// <summary>The token of the latest grant. A leader that regains its lease in the same term continues its streak.</summary>
-    private Option<long> GrantedToken { get; init; }
+    private Option<long> GrantedToken { get => grantedToken.ToOption(); init => grantedToken = value.ToNullable(); }
 
     /// <summary>Work that has returned by itself is not started again with this token.</summary>
-    private Option<long> FinishedToken { get; init; }
+    private Option<long> FinishedToken { get => finishedToken.ToOption(); init => finishedToken = value.ToNullable(); }
 
     public Next Step(SupervisorInput input, MonotonicTime now) => (Phase, input) switch
     {

@@ -4,12 +4,13 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
+using RxRaft.DistributedLock;
 using RxRaft.Hosting;
 using static RxRaft.Verification.Bank.Program;
 
 namespace RxRaft.Verification.Bank;
 
-/// <summary>Three hosts and a client over TCP: elections, snapshots, a restart, and a change of the members.</summary>
+/// <summary>Three hosts and a client over TCP: elections, snapshots, a lock, work, a restart, and a change of the members.</summary>
 internal static class WithHost
 {
     private static readonly RaftQuery<ImmutableDictionary<string, long>, string, long> BalanceOf =
@@ -29,6 +30,11 @@ internal static class WithHost
             }
 
             Require(await client.ReadAsync(BalanceOf, "ada") == 400, "a query of a client");
+
+            await CoordinateAsync(hosts[0]);
+
+            // The restart must read several files of the log.
+            for (var i = 0; i < 10; i++) await client.ProposeAsync(new Deposit(new('x', 2_000), 0));
 
             var leader = Math.Max(0, Array.FindIndex(hosts, host => GetNode(host).Status.Role is NodeRole.Leader));
             await StopAsync(hosts[leader]);
@@ -52,9 +58,11 @@ internal static class WithHost
             [
                 "Cluster=bank", $"Id={id}", $"Listen={addresses[id - 1]}", $"DataDirectory={folder}/{id}", "RequestTimeout=00:02:00",
                 $"Journal:Directory={folder}/journal-{id}", "Limits:MaxSessions=100", "Transport:MaxClients=10",
+                "Storage:SegmentBytes=4096",
                 .. addresses.Select((address, position) => $"Peers:{position + 1}={address}"),
             ]);
-            builder.Services.AddRaft(builder.Configuration, new Bank()).ServeClients(BalanceOf).AddLeaderService<Idle>();
+            builder.Services.AddRaft(builder.Configuration, new Bank()).ServeClients(BalanceOf).AddLeaderService<Idle>()
+                .AddLocks().AddJob<Tick>("tick", "* * * * * *");
             builder.Services.AddHealthChecks().AddRaft();
             var host = builder.Build();
             await host.StartAsync();
@@ -64,6 +72,15 @@ internal static class WithHost
             Observable.Merge(Ignore(node.StatusChanges), Ignore(node.Lease), Ignore(node.Leadership), Ignore(node.Alarms)).Subscribe();
             return host;
         }
+    }
+
+    private static async Task CoordinateAsync(IHost host)
+    {
+        var hasWorked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var held = await host.Services.GetRequiredService<RaftLockProvider>().CreateLock("audit").AcquireAsync();
+        await using var group = host.Services.GetRequiredService<RaftWorkers>().Join("mail", partitions: 2);
+        _ = group.RunWhileOwnerAsync((_, _) => Task.FromResult(hasWorked.TrySetResult()));
+        await Task.WhenAll(hasWorked.Task, Tick.HasRun.Task);
     }
 
     /// <summary>On a busy machine the leader may change during an operation, or not be able to spare a member yet.</summary>
@@ -95,6 +112,13 @@ internal static class WithHost
 
     private static RaftNode<ImmutableDictionary<string, long>, Deposit, long> GetNode(IHost host) =>
         host.Services.GetRequiredService<RaftNode<ImmutableDictionary<string, long>, Deposit, long>>();
+
+    private sealed class Tick : IScheduledJob
+    {
+        public static readonly TaskCompletionSource HasRun = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public Task ExecuteAsync(JobRun run, CancellationToken cancellationToken) => Task.FromResult(HasRun.TrySetResult());
+    }
 
     private sealed class Idle : BackgroundService
     {
