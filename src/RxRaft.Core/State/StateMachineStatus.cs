@@ -28,6 +28,9 @@ public sealed record StalledWork(LogIndex Index, string Description)
 {
     /// <summary>Whether the duration is normal, because the work reads or converts the whole state. It then raises no alarm.</summary>
     public bool IsExpected { get; init; }
+
+    /// <summary>Whether it is the node's own check of its replay. While that is expected, it is no reason to hand over.</summary>
+    public bool IsReplayCheck { get; init; }
 }
 
 /// <summary>What a follower reports about its state machine and its leader work.</summary>

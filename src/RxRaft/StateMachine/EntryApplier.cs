@@ -106,9 +106,9 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
 
     public Option<DroppedResults> Restore(Snapshot snapshot, ReadOnlySequence<byte> section)
     {
-        var allocatedBefore = Time.AllocatedBytes;
+        var (allocatedBefore, stopwatch) = (Time.AllocatedBytes, clock.StartStopwatch());
         Restore(snapshot, ReplicatedStateFormat.Read(stateMachine, section, out var dropped));
-        Meter?.OnChanged(State, section.Length + Time.AllocatedBytes - allocatedBefore);
+        Meter?.OnRestored(State, section.Length + Time.AllocatedBytes - allocatedBefore, stopwatch.Elapsed);
         return dropped;
     }
 

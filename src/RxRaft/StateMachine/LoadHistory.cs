@@ -24,6 +24,8 @@ internal sealed record LoadHistory
 
     public StateMachineSample Latest => Samples[0];
 
+    public bool IsBlocked => TimeWithoutProgress >= BlockedAfter;
+
     /// <summary>Whether the latest sample is the first one at which the current work counts as blocked.</summary>
     public bool HasJustBlocked => TimeWithoutProgress == BlockedAfter;
 
@@ -38,12 +40,10 @@ internal sealed record LoadHistory
 
     private IEnumerable<StateMachineSample> Window => Samples.Take(WindowLength);
 
-    /// <summary>The number of busy samples in the window.</summary>
+    /// <summary>The number of samples in the window that are under load.</summary>
     private int BusyCount { get; init; }
 
     private int LateCount => Window.Where((sample, age) => sample.Position.CompletedCount < Samples[age + LateAfter].QueuedCount).Count();
-
-    private bool IsBlocked => TimeWithoutProgress >= BlockedAfter;
 
     private bool IsSaturated => Latest.IsBusy && !IsBlocked && BusyCount >= WindowLength * 7 / 8 && LateCount >= WindowLength / 4;
 
@@ -66,7 +66,7 @@ internal sealed record LoadHistory
     private LoadHistory SlideWindow(StateMachineSample sample) => this with
     {
         Samples = [sample, .. Samples.AsSpan(..^1)],
-        BusyCount = BusyCount + (sample.IsBusy ? 1 : 0) - (Samples[WindowLength - 1].IsBusy ? 1 : 0),
+        BusyCount = BusyCount + (sample.IsUnderLoad ? 1 : 0) - (Samples[WindowLength - 1].IsUnderLoad ? 1 : 0),
         TimeWithoutProgress = sample.IsBusy && sample.Position == Latest.Position ? TimeWithoutProgress + 1 : 0,
     };
 

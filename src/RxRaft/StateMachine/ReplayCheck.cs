@@ -1,3 +1,4 @@
+using System.IO;
 using System.Linq;
 using System.Reactive.Concurrency;
 using System.Reactive.Disposables;
@@ -62,6 +63,16 @@ internal sealed class ReplayCheck(
         hasNewCommands = true;
         RequestDigest(skipsPause: false);
         return result;
+    }
+
+    /// <summary>Restores a snapshot in the replica, and puts off the next digest.</summary>
+    /// <inheritdoc cref="Replica.Restore" path="/returns"/>
+    public Seq<Input> Restore(Snapshot snapshot, Stream bytes)
+    {
+        var clock = background.StartStopwatch();
+        var results = replica.Restore(snapshot, bytes);
+        worker.Pause(RestorePause.After(clock.Elapsed));
+        return results;
     }
 
     /// <summary>Completes when the commands so far are in a reported digest; never if the node stops before. Thread-safe.</summary>

@@ -61,6 +61,8 @@ internal sealed class StateCopy<TState, TCommand, TResult>(
     /// <remarks>It must not depend on the current state: a wrong state could have another type, and would not be compared.</remarks>
     private Type ComparedType => stateMachine.GetComparedValue(stateMachine.InitialState)?.GetType() ?? typeof(TState);
 
+    private ulong Schema => StableHash.Add(SchemaDigest.Compute(typeof(TState)), SchemaDigest.Compute(ComparedType));
+
     public void TakeSample() => sample = verifier.SampleIfMutable(state.State);
 
     public Option<DroppedResults> Write(IBufferWriter<byte> writer) => verifier.Write(state, writer);
@@ -69,39 +71,44 @@ internal sealed class StateCopy<TState, TCommand, TResult>(
 
     public void Verify(ReadOnlySequence<byte> section) => verifier.VerifyState(state.State, section);
 
-    public (ulong Schema, ulong Value) ComputeDigest()
+    public (ulong Schema, ulong Value) ComputeDigest() => (Schema, ComputeValueDigest());
+
+    public Option<PartDigest> ComputeReplayDigest() =>
+        TryForReplay(() => new PartDigest(Part, Schema, ComputeValueDigest(), ComputeDataDigest()));
+
+    public ReplayVerdict CompareReplay(Seq<PartDigest> earlier)
     {
-        var schema = StableHash.Add(SchemaDigest.Compute(typeof(TState)), SchemaDigest.Compute(ComparedType));
-        return (schema, ValueDigest.Compute(stateMachine.GetComparedValue(state.State)));
+        if (earlier.Find(digest => digest.Part == Part).Case is not PartDigest old) return ReplayVerdict.Same;
+
+        return TryForReplay(() => CompareWith(old)).IfNone(ReplayVerdict.Same);
     }
 
-    public Option<PartDigest> ComputeReplayDigest()
+    /// <remarks>The start waits for this, and each digest reads the whole state. So usually only one of them is computed.</remarks>
+    private ReplayVerdict CompareWith(PartDigest old)
+    {
+        // Objects of other types cannot be compared. Equal objects can be written differently, as by a newer serializer.
+        if (Schema != old.Schema) return ComputeDataDigest() == old.Data ? ReplayVerdict.Same : ReplayVerdict.Suspect;
+        if (ComputeValueDigest() == old.Value) return ReplayVerdict.Same;
+
+        return ComputeDataDigest() == old.Data ? ReplayVerdict.Suspect : ReplayVerdict.Different;
+    }
+
+    private ulong ComputeValueDigest() => ValueDigest.Compute(stateMachine.GetComparedValue(state.State));
+
+    private ulong ComputeDataDigest() => SerializedDigest.Compute(stateMachine.StateSerializer, state.State);
+
+    private Option<T> TryForReplay<T>(Func<T> compute)
     {
         // An initial state is one of its release's lowest level, also before the log has reached that level.
         if (state.FeatureLevel < stateMachine.MinFeatureLevel) return None;
 
         try
         {
-            var (schema, value) = ComputeDigest();
-            return new PartDigest(Part, schema, value, SerializedDigest.Compute(stateMachine.StateSerializer, state.State));
+            return compute();
         }
         catch (Exception)
         {
             return None;        // snapshots and the comparison between nodes run the same code, and report the cause
         }
-    }
-
-    public ReplayVerdict CompareReplay(Seq<PartDigest> earlier)
-    {
-        if (earlier.Find(digest => digest.Part == Part).Case is not PartDigest old) return ReplayVerdict.Same;
-        if (ComputeReplayDigest().Case is not PartDigest own) return ReplayVerdict.Same;
-
-        // Objects of other types cannot be compared. Equal objects can be written differently, as by a newer serializer.
-        return (HasSameTypes: own.Schema == old.Schema, HasSameObjects: own.Value == old.Value, HasSameData: own.Data == old.Data) switch
-        {
-            (true, true, _) or (false, _, true) => ReplayVerdict.Same,
-            (true, false, false) => ReplayVerdict.Different,
-            _ => ReplayVerdict.Suspect,
-        };
     }
 }

@@ -1,3 +1,4 @@
+using System.IO;
 using System.Reactive.Concurrency;
 using System.Reactive.Linq;
 using System.Runtime.CompilerServices;
@@ -36,6 +37,25 @@ internal sealed class StateMachineMonitor(
 
     private static int CountIntervalsAfter(StateMachineSample sample) => sample.Time - sample.LastWorkTime > IdleAfter ? IdleIntervals : 1;
 
+    /// <remarks>In steps of 10 %, because each new text is an input of the node.</remarks>
+    private static string DescribeRestore(Snapshot snapshot, Stream bytes)
+    {
+        var percent = 10 * (10 * GetPosition(bytes, whenClosed: snapshot.Size) / Math.Max(1, snapshot.Size));
+        return $"restoring the snapshot at {snapshot.LastIncluded} ({percent} % of {TextFormat.Bytes(snapshot.Size)} read)";
+    }
+
+    private static long GetPosition(Stream bytes, long whenClosed)
+    {
+        try
+        {
+            return bytes.Position;
+        }
+        catch (ObjectDisposedException)
+        {
+            return whenClosed;
+        }
+    }
+
     private IObservable<Input> Measure(IObservable<StateMachineSample> samples) => samples
         .Scan(LoadHistory.Idle, (history, sample) => history.Add(sample))
         .Do(NoteBlockedWork)
@@ -66,7 +86,9 @@ internal sealed class StateMachineMonitor(
 
     private void NoteBlockedWork(LoadHistory history)
     {
-        if (history.HasJustBlocked) blockedWork = DescribeWork(history.Latest.Position.Activity, history.Latest.Position.Index);
+        // The description of a restore says how far it has come.
+        if (history.HasJustBlocked || (history.IsBlocked && progress.CurrentWork is StateMachineWorkItem.Restore))
+            blockedWork = DescribeWork(history.Latest.Position.Activity, history.Latest.Position.Index);
     }
 
     private StrongBox<StalledWork?> DescribeWork(StateMachineActivity activity, LogIndex index) => progress.CurrentWork switch
@@ -75,13 +97,13 @@ internal sealed class StateMachineMonitor(
         _ when activity == StateMachineActivity.Answering =>
             new(new(index, $"the synchronous continuation of the request at {index}")),
         _ when activity == StateMachineActivity.CheckingReplay =>
-            new(new(index, $"comparing the state at {index} with that before the restart") { IsExpected = true }),
+            new(new(index, $"comparing the state at {index} with that before the restart") { IsExpected = true, IsReplayCheck = true }),
         StateMachineWorkItem.Apply(var entries) => DescribeEntry(entries.Find(entry => entry.Index == index).IfNone(entries[0])),
         StateMachineWorkItem.Read => new(new(LogIndex.Zero, "a read (the function passed to ReadAsync)")),
         StateMachineWorkItem.CheckTimers => new(new(LogIndex.Zero, "a timer (GetNextTimer, or Apply for its command)")),
         StateMachineWorkItem.TakeSnapshot(var last, _) => new(new(last.Index, $"the start of the snapshot at {last}")),
-        StateMachineWorkItem.Restore({ LastIncluded: var last }, _) =>
-            new(new(last.Index, $"restoring the snapshot at {last}") { IsExpected = true }),
+        StateMachineWorkItem.Restore(var snapshot, var bytes) =>
+            new(new(snapshot.LastIncluded.Index, DescribeRestore(snapshot, bytes)) { IsExpected = true }),
         var other => throw Unreachable.Case(other),
     };
 

@@ -19,4 +19,7 @@ internal sealed record StateMachineSample(
     public bool IsLeader { get; init; }
 
     public bool IsBusy => Position.CompletedCount < QueuedCount;
+
+    /// <summary>Whether it is busy with work that says something about its speed. The check of a replay runs only once.</summary>
+    public bool IsUnderLoad => IsBusy && Position.Activity != StateMachineActivity.CheckingReplay;
 }

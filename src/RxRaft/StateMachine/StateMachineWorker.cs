@@ -100,7 +100,8 @@ internal sealed class StateMachineWorker(
 
     private IObservable<Input> Process(StateMachineWorkItem workItem) => workItem switch
     {
-        StateMachineWorkItem.Restore(var snapshot, var bytes) => replica.Restore(snapshot, bytes).ToObservable(Scheduler.Immediate),
+        StateMachineWorkItem.Restore(var snapshot, var bytes) =>
+            (ReplayCheck?.Restore(snapshot, bytes) ?? replica.Restore(snapshot, bytes)).ToObservable(Scheduler.Immediate),
         _ when replica.HasStopped => Drop(workItem),
         StateMachineWorkItem.Apply apply => Apply(apply),
         StateMachineWorkItem.Read(var reads) => CompleteReads(reads),

@@ -27,7 +27,7 @@ internal sealed class StateMeter<TState>(
     private TState? latest;
     private CopySize size;
     private long maxGrowth, lastGrowth;
-    private TimeSpan lastEnd = -MinLongPause, lastDuration, plannedStart = TimeSpan.MaxValue;
+    private TimeSpan lastEnd = -MinLongPause, lastDuration, restorePauseEnd, plannedStart = TimeSpan.MaxValue;
     private bool hasChanged, isRunning;
 
     /// <summary>Takes a new state.</summary>
@@ -42,29 +42,38 @@ internal sealed class StateMeter<TState>(
         }
     }
 
+    /// <summary>Takes the state of a snapshot.</summary>
+    /// <param name="newBytes">How large it can be.</param>
+    /// <param name="duration">How long it has taken to read it.</param>
+    public void OnRestored(TState state, long newBytes, TimeSpan duration)
+    {
+        lock (gate) restorePauseEnd = clock.Elapsed + RestorePause.After(duration);
+        OnChanged(state, newBytes);
+    }
+
     /// <summary>Starts no more walks.</summary>
     public void Dispose()
     {
         lock (gate) timer.Dispose();
     }
 
-    private TimeSpan GetPause()
+    private TimeSpan GetNextStart()
     {
         var (room, margin) = (memory.Limit - memory.Total, memory.Limit / 16);
         var mayBeFillingUp = maxGrowth > Math.Max(room / 2, margin);
-        if (mayBeFillingUp && lastGrowth > margin / 16) return TimeSpan.Zero;
+        if (mayBeFillingUp && lastGrowth > margin / 16) return lastEnd;
 
         // At the limit, writers wait for the news that data was removed.
         return mayBeFillingUp || room <= margin
-            ? Durations.Max(MinShortPause, ShortPause * lastDuration)
-            : Durations.Max(MinLongPause, LongPause * lastDuration);
+            ? lastEnd + Durations.Max(MinShortPause, ShortPause * lastDuration)
+            : Durations.Max(restorePauseEnd, lastEnd + Durations.Max(MinLongPause, LongPause * lastDuration));
     }
 
     private void PlanWalk()
     {
         if (isRunning || !hasChanged || timer.IsDisposed) return;
 
-        var start = lastEnd + GetPause();
+        var start = GetNextStart();
         if (start >= plannedStart) return;
 
         plannedStart = start;

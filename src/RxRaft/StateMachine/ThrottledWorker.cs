@@ -47,6 +47,16 @@ internal sealed class ThrottledWorker(IScheduler background, IScheduler timers) 
         }
     }
 
+    /// <summary>Lets runs that do not skip the pause wait at least this long.</summary>
+    public void Pause(TimeSpan duration)
+    {
+        lock (gate)
+        {
+            pauseEnd = Durations.Max(pauseEnd, clock.Elapsed + duration);
+            if (pauseEnd > clock.Elapsed + MinDelay) ScheduleNext();
+        }
+    }
+
     /// <summary>Starts no more runs.</summary>
     public void Dispose()
     {

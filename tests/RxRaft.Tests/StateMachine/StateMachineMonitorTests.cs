@@ -1,4 +1,7 @@
+using System.Collections.Generic;
+using System.Linq;
 using System.Reactive.Concurrency;
+using System.Reactive.Linq;
 
 namespace RxRaft.Tests;
 
@@ -8,6 +11,7 @@ public sealed class StateMachineMonitorTests
     private readonly HistoricalScheduler clock = new();
     private readonly StateMachineProgress progress = new();
     private Option<StalledWork> firstStall;
+    private bool wasSaturated;
 
     [Fact]
     public void Stall_names_the_command_within_the_batch()
@@ -48,6 +52,39 @@ public sealed class StateMachineMonitorTests
     }
 
     [Fact]
+    public void Restore_says_how_much_it_has_read_in_steps_of_a_tenth()
+    {
+        var (bytes, descriptions) = (new System.IO.MemoryStream(new byte[1_000]), new List<string>());
+        progress.OnQueued(new StateMachineWorkItem.Restore(new(new(new(1), new(5)), ClusterConfiguration.Of(1), bytes.Length), bytes));
+        new StateMachineMonitor(progress, _ => "", clock).Run(clock, isLeader: () => false)
+            .Subscribe(input => descriptions.AddRange(((Input.StateMachineMeasured)input).Status.Stall.Map(work => work.Description)));
+
+        foreach (var position in (int[])[110, 190, 550])
+        {
+            bytes.Position = position;
+            clock.AdvanceBy(TimeSpan.FromSeconds(3));
+        }
+
+        bytes.Dispose();
+        clock.AdvanceBy(TimeSpan.FromSeconds(1));
+
+        Assert.Equal(
+            ["10 % of 1000 B read)", "50 % of 1000 B read)", "100 % of 1000 B read)"], descriptions.Select(text => text.Split('(')[^1]));
+    }
+
+    [Fact]
+    public void Check_of_the_replay_is_named_as_such_and_saturates_nothing()
+    {
+        Start(background: clock);
+
+        Work(StateMachineActivity.CheckingReplay, index: 5, seconds: 5);
+        for (var index = 6UL; index <= 9; index++) Work(StateMachineActivity.Applying, index, seconds: 0.2);
+
+        Assert.True(firstStall.Exists(work => work is { IsReplayCheck: true, IsExpected: true }));
+        Assert.False(wasSaturated);
+    }
+
+    [Fact]
     public void Long_batch_that_makes_progress_is_no_stall()
     {
         Start(background: clock);
@@ -74,7 +111,8 @@ public sealed class StateMachineMonitorTests
         progress.OnQueued(new StateMachineWorkItem.Apply(toSeq(Range(1, 9)).Map(index =>
             new LogEntry(new(new(1), new((ulong)index)), new Payload.Command(default, 0, new byte[index]))).Strict()));
         new StateMachineMonitor(progress, command => $"{command.Bytes.Length} bytes", background).Run(clock, isLeader: () => false)
-            .Subscribe(input => firstStall |= ((Input.StateMachineMeasured)input).Status.Stall);
+            .Select(input => ((Input.StateMachineMeasured)input).Status)
+            .Subscribe(status => (firstStall, wasSaturated) = (firstStall | status.Stall, wasSaturated || status.IsSaturated));
     }
 
     private void Work(StateMachineActivity activity, ulong index, double seconds)

@@ -58,6 +58,16 @@ public sealed class StateMeterTests : IDisposable
         Assert.Equal(10, memory.Total);
     }
 
+    [Theory]
+    [InlineData(100, 29, false), InlineData(100, 32, true), InlineData(900, 2, true)]
+    public void Restored_state_waits_for_ten_times_its_restore_unless_it_may_be_near_the_limit(long size, int seconds, bool isMeasured)
+    {
+        meter.OnRestored(size, newBytes: size, TimeSpan.FromSeconds(3));
+        Change(to: size, allocated: 1, seconds);
+
+        Assert.Equal(isMeasured, walked.Count > 0);
+    }
+
     [Fact]
     public void Walk_that_fails_keeps_the_last_size()
     {

@@ -106,6 +106,9 @@ internal static class LeaderFitness
             Impairment.ApplyStopped => isAhead,
             Impairment.FullLog or Impairment.LowDiskSpace => true,
 
+            Impairment.StalledStateMachine when state.StateMachine.Stall.Case is StalledWork { IsReplayCheck: true, IsExpected: true } =>
+                false,
+
             // Nodes apply different batches, so their applied indexes differ even if the same command hangs on all of them.
             Impairment.StalledStateMachine =>
                 follower.LastApplied >= LogIndex.Max(((StalledWork)state.StateMachine.Stall).Index, state.LastApplied),

@@ -53,7 +53,8 @@ internal static class Compaction
     /// </remarks>
     public static bool MustEntriesWait(NodeState state) =>
         state.Compaction.SnapshotInProgress.IsSome && !state.HasAlarm(AlarmKind.SnapshotFailed)
-        && state.Log.Size - state.Log.GetSizeUpTo(state.Snapshot.LastIncluded.Index) >= state.Options.Snapshots.LogLimit;
+        && ReachesLimitAfter(state, state.Log.Base.Index)       // implied by the next line, which must add up thousands of entries
+        && ReachesLimitAfter(state, state.Snapshot.LastIncluded.Index);
 
     /// <summary>Starts a snapshot that is due after a failure or a new feature level, and limits the duration of a running one.</summary>
     /// <remarks>
@@ -65,6 +66,9 @@ internal static class Compaction
         var mayBeOverdue = before.Compaction.Retry.IsSome || IsAboveSnapshotLevel(before, before.Configuration);
         return mayBeOverdue ? TakeSnapshotIfDue(state).Then(LimitDuration) : LimitDuration(state);
     }
+
+    private static bool ReachesLimitAfter(NodeState state, LogIndex index) =>
+        state.Log.Size - state.Log.GetSizeUpTo(index) >= state.Options.Snapshots.LogLimit;
 
     /// <summary>Raises the alarm for a running snapshot that takes too long. A serializer that hangs also ends all digests.</summary>
     private static Transition LimitDuration(NodeState state) =>

@@ -58,6 +58,9 @@ internal static partial class LogMessages
     public static partial void StorageRecovered(
         this ILogger logger, NodeId node, long entries, long changes, int segments, bool isNew);
 
+    [LoggerMessage(21, LogLevel.Information, "{Node} {Progress}")]
+    public static partial void StartProgressed(this ILogger logger, NodeId node, string progress);
+
     [LoggerMessage(6, LogLevel.Warning,
         "{Node} removed an incomplete write from the end of {File}: {Length} bytes at {Offset}. A crash had interrupted the write")]
     public static partial void TornWriteRemoved(this ILogger logger, NodeId node, string file, long length, long offset);

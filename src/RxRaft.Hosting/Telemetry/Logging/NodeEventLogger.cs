@@ -10,6 +10,8 @@ internal sealed class NodeEventLogger(NodeId self, ILogger nodeLogger, ILogger t
 
     private (string Text, MonotonicTime At) loggedQuorumLoss = ("", MonotonicTime.Zero);
 
+    private StartProgress? start;
+
     /// <summary>Logs all reasons of a transition in their order. Must not be called concurrently.</summary>
     public void LogTransition(Transition transition)
     {
@@ -21,6 +23,9 @@ internal sealed class NodeEventLogger(NodeId self, ILogger nodeLogger, ILogger t
             if (nodeLogger.IsEnabled(level)) nodeLogger.ReasonReported(level, self, term, reason.GetType().Name, reason);
             if (reason is Reason.CampaignUndecided campaign) LogQuorumLoss(transition.State, campaign);
         }
+
+        (start, var report) = (start ?? StartProgress.Begin(transition.State)).Observe(transition.State);
+        if (report is not null) nodeLogger.StartProgressed(self, report);
     }
 
     public void LogTransportEvent(TransportEvent transportEvent)

@@ -34,6 +34,17 @@ public sealed class LeaderFitnessTests
     }
 
     [Theory]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public void Leader_stays_during_the_check_of_its_replay_unless_that_hangs(bool isExpected, bool transfers)
+    {
+        var check = new StalledWork(Index(4), "a comparison") { IsReplayCheck = true, IsExpected = isExpected };
+        var checking = Leader.Process(new Input.StateMachineMeasured(new(StateMachineLoad.Blocked, IsSaturated: false, check))).State;
+
+        Assert.Equal(transfers, StartsTransfer(Report(checking, applied: 6)));
+    }
+
+    [Theory]
     [InlineData(false, true)]
     [InlineData(true, false)]
     public void Leader_whose_work_is_stuck_transfers_to_a_voter_where_it_is_not(bool isStuckThere, bool transfers)

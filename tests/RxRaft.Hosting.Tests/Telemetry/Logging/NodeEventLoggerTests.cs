@@ -44,6 +44,32 @@ public sealed class NodeEventLoggerTests
     }
 
     [Fact]
+    public void Long_start_logs_its_progress_every_five_seconds_and_then_its_end()
+    {
+        var restoring = new StalledWork(new(1), "restoring the snapshot") { IsExpected = true };
+
+        var messages = LogStart(seconds: 20, (second, state) => second switch
+        {
+            < 7 => state with { StateMachine = state.StateMachine with { Stall = restoring } },
+            < 12 => state with { LastApplied = new(4), CommitIndex = new(9) },
+            _ => state with { LastApplied = new(9), CommitIndex = new(9) },
+        });
+
+        Assert.Equal(
+            [
+                "S1 has been starting for 5 s, and is restoring the snapshot",
+                "S1 has been starting for 10 s, and is replaying its log: it has applied #4 of #9",
+                "S1 has rebuilt its state after 12 s",
+            ],
+            messages);
+    }
+
+    [Theory]
+    [InlineData(3), InlineData(60)]
+    public void Start_that_is_quick_or_only_waits_for_a_leader_logs_no_progress(int leaderAfter) => Assert.Empty(
+        LogStart(seconds: 70, (second, state) => second < leaderAfter ? state : state with { LastApplied = new(9), CommitIndex = new(9) }));
+
+    [Fact]
     public async Task Transport_events_are_logged_with_their_kind()
     {
         await using var hosts = await TestHosts.Start(3, (builder, raft) => builder.Services.AddRaft(raft));
@@ -51,5 +77,19 @@ public sealed class NodeEventLoggerTests
 
         Assert.All(hosts.Ids, id => Assert.Contains(hosts.GetLogRecords(id), record =>
             record.Category == LogMessages.TransportCategory && record.GetStructuredStateValue("Kind") == "Connected"));
+    }
+
+    /// <summary>Logs one step in each second, for a node that starts with nine entries.</summary>
+    private static string[] LogStart(int seconds, Func<int, NodeState, NodeState> change)
+    {
+        var logger = new FakeLogger();
+        var eventLogger = new NodeEventLogger(new NodeId(1), logger, NullLogger.Instance);
+        var state = FoundedCluster.Boot(new NodeId(1), ClusterConfiguration.Of(1), ProtocolOptions.Paper with { Seed = 1 }).State;
+        while (state.LastLog.Index.Value < 9)
+            state = state with { Log = state.Log.Append(Seq1(new LogEntry(new(new(9), state.LastLog.Index.Next), new Payload.Noop()))) };
+
+        for (var second = 0; second < seconds; second++)
+            eventLogger.LogTransition(new(change(second, state with { Now = new(TimeSpan.FromSeconds(second)) }), [], []));
+        return [.. logger.Collector.GetSnapshot().Select(record => record.Message)];
     }
 }
