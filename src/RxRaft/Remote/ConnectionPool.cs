@@ -30,7 +30,7 @@ internal sealed class ConnectionPool : IAsyncDisposable
         hello.ClientSecret = ByteString.CopyFrom(options.Network.CreateSecret());
         Ids = new(hello.ClientSecret.Memory);
         reports.DeliverOn(options.Network.Workers).Subscribe(RunAndIgnoreFailure);      // a logger may block
-        Loop = options.Network.StartLoop($"raft client of {options.Cluster}", Halt);
+        Loop = options.Network.StartSharedLoop($"raft client of {options.Cluster}", Halt);
         try
         {
             tls = options.Network.StartTls(options.TlsSetup with { Report = OnCertificateEvent, SetAlarm = SetAlarm });

@@ -6,12 +6,13 @@ namespace RxRaft;
 /// <remarks>
 /// Its timers run one at a time on a thread of its own, so they are punctual also when the thread pool is busy. Its stopwatches count
 /// the time in which the machine is suspended, and on Linux so do its timers. A leader keeps its lease in the same way (§6.4.1).
-/// Work that blocks delays all other timers, and an exception that escapes from it ends the process.
+/// Work that blocks delays all other timers, and an exception that escapes from it ends the process. Beyond 32 schedulers with one
+/// name in a process, further ones share the threads of those.
 /// </remarks>
 [Experimental("RXRAFT002")]
 public sealed class LeaseScheduler : LocalScheduler, IDisposable
 {
-    private readonly EventLoop thread;
+    private readonly SharedLoop thread;
 
     /// <summary>Creates a scheduler. Its thread starts with the first timer.</summary>
     /// <param name="threadName">The name of the thread in debuggers and stack dumps.</param>
@@ -19,7 +20,7 @@ public sealed class LeaseScheduler : LocalScheduler, IDisposable
     public LeaseScheduler(string threadName)
     {
         ArgumentException.ThrowIfNullOrEmpty(threadName);
-        thread = new(threadName, BootTimeTimer.TryCreate());
+        thread = new(threadName, () => new(threadName, BootTimeTimer.TryCreate()));
     }
 
     /// <inheritdoc/>
@@ -32,6 +33,6 @@ public sealed class LeaseScheduler : LocalScheduler, IDisposable
     /// <summary>Starts a monotonic stopwatch that counts the time in which the machine is suspended.</summary>
     public override IStopwatch StartStopwatch() => NodeClock.Start(thread);
 
-    /// <summary>Ends the thread after its current work. Timers that have not fired never do.</summary>
+    /// <summary>Releases the thread after its current work. Timers that have not fired never do.</summary>
     public void Dispose() => thread.Dispose();
 }

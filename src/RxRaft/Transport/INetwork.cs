@@ -41,6 +41,9 @@ internal interface INetwork
     /// <param name="onFailure">Gets the exceptions that escape from its work. Each is a defect.</param>
     IEventLoop StartLoop(string name, Action<Exception> onFailure);
 
+    /// <summary>Like <see cref="StartLoop"/>, but many loops with one name may share their threads. No work may block.</summary>
+    IEventLoop StartSharedLoop(string name, Action<Exception> onFailure) => StartLoop(name, onFailure);
+
     /// <summary>Looks up the addresses of one family. One of the callbacks runs, after any time.</summary>
     void Resolve(DnsEndPoint name, IEventLoop loop, Action<IPAddress[]> onFound, Action<Exception> onFailed);
 

@@ -97,7 +97,7 @@ internal sealed record ClientRoute(TimeSpan ProbeInterval) : IReducer<ClientRout
     /// <summary>The number of rounds since the best node could last serve.</summary>
     private int ProbeRounds { get; init; }
 
-    public Next Step(RouteInput input, MonotonicTime now) => Apply(input, now)
+    public Next Step(RouteInput input, MonotonicTime now) => IsRepeatedFailure(input) ? this : Apply(input, now)
         .Then(route => route.SelectBest())
         .Then(route => route.FollowMembers())
         .Then(route => route.PlanProbes(now))
@@ -120,6 +120,10 @@ internal sealed record ClientRoute(TimeSpan ProbeInterval) : IReducer<ClientRout
     /// <summary>Whether a link has reached a node that does not call this address its own.</summary>
     private static bool MayBeBalanced(ClientLink link) => link is { Origin: LinkOrigin.Configured, Condition: Open(var status) }
         && !status.Members.Exists(new MemberAddress(status.Node, link.Address).Equals);
+
+    /// <summary>While a node is down, nearly all inputs are of this kind, and they change nothing.</summary>
+    private bool IsRepeatedFailure(RouteInput input) =>
+        input is RouteInput.LinkChanged(var id, Failed failure) && Links.Exists(link => link.Id == id && link.Condition == failure);
 
     private string Describe(ClientLink link) =>
         link.Condition is Foreign foreign ? Cluster.Explain(foreign.Status, Links) : link.Problem.IfNone("connecting");

@@ -47,6 +47,12 @@ internal abstract class PolledSocket(Socket socket) : IDisposable
 
     protected void Wait(IEventLoop loop, SelectMode mode, Action action)
     {
+        if (loop is SharedLoop share)
+        {
+            WaitForUser(share, mode, action);
+            return;
+        }
+
         var waiting = (EventLoop)loop;
         if (!loops.Contains(waiting))
             ImmutableInterlocked.Update(
@@ -57,6 +63,8 @@ internal abstract class PolledSocket(Socket socket) : IDisposable
     }
 
     private static ISocketPoller GetPoller(EventLoop loop) => (ISocketPoller)loop.Sleeper;
+
+    private void WaitForUser(SharedLoop share, SelectMode mode, Action action) => Wait(share.Loop, mode, () => share.Run(action));
 
     private void WaitFromOtherThread(IEventLoop loop, SelectMode mode, Action action) => loop.Schedule(() => Wait(loop, mode, action));
 }

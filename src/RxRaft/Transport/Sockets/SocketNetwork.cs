@@ -47,8 +47,14 @@ internal sealed record SocketNetwork : INetwork
     public IEventLoop StartLoop(string name, Action<Exception> onFailure)
     {
         CheckCaller?.Invoke();
-        var loop = new EventLoop(name, UsesEpoll ? new EpollPoller() : new SelectPoller()) { OnFailure = onFailure };
-        return Initialize(loop, loop.Start);
+        return CreateLoop(name, onFailure);
+    }
+
+    /// <remarks>A failure of the poller itself belongs to no user. It is reported to the first one.</remarks>
+    public IEventLoop StartSharedLoop(string name, Action<Exception> onFailure)
+    {
+        CheckCaller?.Invoke();
+        return new SharedLoop(name, () => CreateLoop(name, onFailure), onFailure);
     }
 
     public void Resolve(DnsEndPoint name, IEventLoop loop, Action<IPAddress[]> onFound, Action<Exception> onFailed)
@@ -91,6 +97,12 @@ internal sealed record SocketNetwork : INetwork
     }
 
     public ITls? StartTls(TlsSetup setup) => setup.Options is { } options ? new TlsDriver(options, setup, this) : null;
+
+    private EventLoop CreateLoop(string name, Action<Exception> onFailure)
+    {
+        var loop = new EventLoop(name, UsesEpoll ? new EpollPoller() : new SelectPoller()) { OnFailure = onFailure };
+        return Initialize(loop, loop.Start);
+    }
 
     private static Socket CreateSocket(IPEndPoint address) => new(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
 
