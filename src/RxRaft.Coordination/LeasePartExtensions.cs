@@ -1,4 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Diagnostics.Metrics;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using RxRaft;
@@ -50,22 +52,29 @@ public static class LeasePartExtensions
             .AddPart(_ => part, addToLocalVoter: (voter, _) => AddToNode(voter, configure)).Services
             .AddKeyedSingleton(part.Name, (provider, _) => CreateRemoteKeeper(provider));
 
-        public void AddToNode(RaftBuilder builder, Action<RaftPartBuilder<TState, TCommand, TResult>> configure) => builder
-            .AddPart(part, configure).Services
-            .AddSingleton(CreateMonitor)
-            .AddKeyedSingleton(part.Name, (provider, _) => CreateLocalKeeper(provider))
-            .AddOptions<RaftOptions>().Validate(
-                node => node.Protocol is not { MinTerm: > MaxMinTerm },
-                TextFormat.Invariant($"MinTerm is too high for the {part.Name}: set it to a thousandth of the first fencing token, ")
-                + TextFormat.Invariant($"at most {MaxMinTerm}"));
+        public void AddToNode(RaftBuilder builder, Action<RaftPartBuilder<TState, TCommand, TResult>> configure)
+        {
+            var services = builder.AddPart(part, configure).Services;
+            services.TryAddSingleton(provider => new LeaseMetrics(provider.GetRequiredService<IMeterFactory>()));
+            services
+                .AddSingleton(CreateMonitor)
+                .AddKeyedSingleton(part.Name, (provider, _) => CreateLocalKeeper(provider))
+                .AddOptions<RaftOptions>().Validate(
+                    node => node.Protocol is not { MinTerm: > MaxMinTerm },
+                    TextFormat.Invariant($"MinTerm is too high for the {part.Name}: set it to a thousandth of the first fencing token, ")
+                    + TextFormat.Invariant($"at most {MaxMinTerm}"));
+        }
 
         private LeaseMonitor<TState, TCommand, TResult> CreateMonitor(IServiceProvider provider)
         {
             var logger = provider.GetRequiredService<ILoggerFactory>().CreateExceptionSafeLogger(LogMessages.HostingCategory);
+            var metrics = provider.GetRequiredService<LeaseMetrics>();
             var monitor = new LeaseMonitor<TState, TCommand, TResult>(machine, provider.GetRequiredService<RaftProcess>().LeaseScheduler)
             {
-                OnExpired = (before, expired) => ExpiryLog.Write(logger, part.Name, machine, before, expired),
+                OnExpired = (before, expired) =>
+                    metrics.CountExpired(part.Name, ExpiryLog.Write(logger, part.Name, machine, before, expired)),
             };
+            metrics.AddPart(part.Name, () => monitor.LeaseCount);
             var host = provider.GetRequiredService<RaftHost>();
             host.NodeStarted.Subscribe(node => monitor.Start(node.GetPart(part), host.Resources.Peers), onError: _ => { });
             return monitor;

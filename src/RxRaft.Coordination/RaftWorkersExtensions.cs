@@ -57,10 +57,12 @@ public static class RaftWorkersExtensions
             HealthChecks = new(provider, process),
             Jobs = new(provider.GetService<IMeterFactory>()),
             Host = provider.GetService<RaftHost>(),
-            Failures = provider.GetService<IMeterFactory>()?.Create(RaftMetrics.MeterName).CreateCounter<long>(
-                "rxraft.workers.failures", "{run}", "Runs on partitions that have failed in this process, by rxraft.workers.group"),
         };
-        return new(services, process);
+        var workers = new RaftWorkers(services, process);
+        provider.GetService<IMeterFactory>()?.Create(RaftMetrics.MeterName).CreateObservableCounter(
+            "rxraft.workers.failures", workers.MeasureFailures, "{run}",
+            "Runs on partitions that have failed in this process, by rxraft.workers.group");
+        return workers;
     }
 
     private sealed class Monitoring(RaftHost host, IMeterFactory meters) : IHostedService
@@ -72,8 +74,9 @@ public static class RaftWorkersExtensions
                 "rxraft.workers.partitions", () => WorkerMonitor.Measure(node), "{partition}",
                 "On the leader: partitions by rxraft.workers.group and rxraft.workers.state: working, stopping, failing, stuck or unowned");
             meters.Create(RaftMetrics.MeterName).CreateObservableCounter(
-                "rxraft.jobs.occurrences", () => JobMonitor.Measure(node), "{occurrence}",
-                "On the leader: occurrences that have ended, by rxraft.jobs.name and rxraft.jobs.outcome: completed, given_up or skipped");
+                "rxraft.jobs.occurrences", new OccurrenceCounter(node).Measure, "{occurrence}",
+                "Occurrences that have ended while this node has led, by rxraft.jobs.name and rxraft.jobs.outcome: "
+                + "completed, given_up or skipped");
             return Task.CompletedTask;
         }
 

@@ -14,8 +14,7 @@ internal sealed partial class LockMetrics
     private readonly List<(LockTarget Target, TimeSpan Time)> loggedWaits = [];
     private readonly ILogger logger;
     private readonly Histogram<double>? acquireDuration;
-    private volatile RaftNode<LockTable, LockCommand, LockResult>? voter;
-    private long held, waiting, lost, expired;
+    private long held, waiting, lost;
 
     public LockMetrics(IMeterFactory? meterFactory, ILoggerFactory loggerFactory)
     {
@@ -29,8 +28,6 @@ internal sealed partial class LockMetrics
         meter.CreateObservableUpDownCounter("rxraft.lock.held", () => Volatile.Read(ref held), "{handle}", "Handles that are not disposed");
         meter.CreateObservableUpDownCounter("rxraft.lock.waiting", () => Volatile.Read(ref waiting), "{call}", "Attempts in progress");
         meter.CreateObservableCounter("rxraft.lock.lost", () => Volatile.Read(ref lost), "{handle}", "Handles that have lost their lock");
-        meter.CreateObservableCounter(
-            "rxraft.lock.expired", CountExpired, "{request}", "Holders and waiters of the cluster that have expired");
     }
 
     public void RecordAttemptStarted() => Interlocked.Increment(ref waiting);
@@ -49,9 +46,6 @@ internal sealed partial class LockMetrics
     }
 
     public void AddHeld(int count) => Interlocked.Add(ref held, count);
-
-    /// <summary>Counts the expired requests by the state of a voter, until that stops.</summary>
-    public void Watch(RaftNode<LockTable, LockCommand, LockResult> node) => voter = node;
 
     public void RecordLost(string name, long token, string reason, bool hasThreads)
     {
@@ -79,20 +73,6 @@ internal sealed partial class LockMetrics
     {
         var name = target.GetQueueName();
         Write(() => LogAcquired(logger, name, token, duration), hasThreads);
-    }
-
-    private long CountExpired()
-    {
-        try
-        {
-            if (voter is { } node) Volatile.Write(ref expired, node.ReadStale().State.ExpiredCount);
-        }
-        catch (Exception)
-        {
-            // The voter has no state yet, or has stopped. The last count stays.
-        }
-
-        return Volatile.Read(ref expired);
     }
 
     /// <remarks>A logger may block, and the caller may have to report the loss of other locks in time.</remarks>

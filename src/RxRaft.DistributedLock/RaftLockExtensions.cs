@@ -35,15 +35,10 @@ public static class RaftLockExtensions
         provider.GetRequiredKeyedService<LeaseKeeper>(LockStateMachine.Part.Name), provider.GetRequiredService<LockMetrics>(),
         provider.GetRequiredService<RaftProcess>().LeaseScheduler, disposeResources: () => default);
 
-    private sealed class MetricsService(IObservable<RaftNode<LockTable, LockCommand, LockResult>> started, LockMetrics metrics)
-        : IHostedService
+    /// <summary>Creates the metrics with the host, so that a voter's counters exist before their first event.</summary>
+    private sealed class MetricsService(IServiceProvider services) : IHostedService
     {
-        /// <remarks>The subscription ends with the node.</remarks>
-        public Task StartAsync(CancellationToken cancellationToken)
-        {
-            started.Subscribe(metrics.Watch, _ => { });
-            return Task.CompletedTask;
-        }
+        public Task StartAsync(CancellationToken cancellationToken) => Task.FromResult(services.GetRequiredService<LockMetrics>());
 
         public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }

@@ -9,6 +9,7 @@ internal sealed class NodeStateMachines(NodeRuntime runtime) : IPartVisitor<Raft
     private readonly List<IEntryApplier> appliers = [];
     private readonly Dictionary<string, RaftNode> parts = [];
     private readonly Dictionary<string, Func<KeyValuePair<string, QueryCounters>[]>> queryCounters = [];
+    private readonly Dictionary<string, FeedConfirmations> feeds = [];
 
     public NodeRuntime Runtime => runtime;
 
@@ -47,6 +48,10 @@ internal sealed class NodeStateMachines(NodeRuntime runtime) : IPartVisitor<Raft
     public IEnumerable<(string Part, string Query, QueryCounters Counters)> GetQueryCounters() =>
         queryCounters.SelectMany(part => part.Value(), (part, query) => (part.Key, query.Key, query.Value));
 
+    /// <summary>Returns the number of subscribers of each state machine's feed. Thread-safe.</summary>
+    public IEnumerable<(string Part, int Subscribers)> CountFeedSubscribers() =>
+        feeds.Select(feed => (feed.Key, feed.Value.SubscriberCount));
+
     RaftNode IPartVisitor<RaftNode>.Visit<TState, TCommand, TResult>(RaftPart<TState, TCommand, TResult> part)
     {
         var view = TypedCommands.AreUsedBy<TState, TCommand, TResult>()
@@ -55,6 +60,7 @@ internal sealed class NodeStateMachines(NodeRuntime runtime) : IPartVisitor<Raft
         if (part.Name != PartLevel.Main) view.Queries.Offer(part.Queries);      // those of the main one come with ServeClients
         appliers.Add(view.Applier);
         queryCounters.Add(part.Name, view.LiveQueries.GetCounters);
+        feeds.Add(part.Name, view.Feed.Confirmations);
         return view;
     }
 

@@ -198,11 +198,10 @@ public class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<TState,
     public Task<T> ReadAsync<T>(Func<TState, T> read, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(read);
-        var sample = Telemetry?.ReadLatency?.Start();
-        var result = Runtime.Clients.Repeat(
+        return Telemetry?.MeasureReads(count: 1, Start) ?? Start();
+
+        Task<T> Start() => Runtime.Clients.Repeat(
             deadline => Runtime.Clients.Read(() => read(Applier.State), deadline, cancellationToken), cancellationToken);
-        sample?.StopAfter(result);
-        return result;
     }
 
     /// <inheritdoc/>

@@ -429,7 +429,7 @@ public sealed class FailureTests
     }
 
     [Theory]
-    [InlineData("rxraft.lock.lost", 1), InlineData("rxraft.lock.expired", 2), InlineData("rxraft.lock.waiting", 1)]
+    [InlineData("rxraft.lock.lost", 1), InlineData("rxraft.lock.waiting", 1)]
     public void Failure_of_a_holder_and_a_waiter_is_measured(string metric, long expected)
     {
         using var services = new ServiceCollection().AddMetrics().BuildServiceProvider();

@@ -11,17 +11,20 @@ internal static partial class ExpiryLog
     private const int MaxNames = 5;
 
     /// <summary>Writes one message for all leases that have expired since a state. Never fails.</summary>
-    public static void Write<TState, TCommand, TResult>(
-        ILogger logger, string part, ILeaseStateMachine<TState, TCommand, TResult> machine, TState before, IEnumerable<LeaseId> expired)
+    /// <returns>The number of those that have held something.</returns>
+    public static int Write<TState, TCommand, TResult>(
+        ILogger logger, string part, ILeaseStateMachine<TState, TCommand, TResult> machine, TState before, List<LeaseId> expired)
     {
         try
         {
             var owners = expired.Select(Describe).OfType<string>().ToList();
             if (owners.Count > 0) logger.OwnersExpired(failure: null, part, Join(owners));
+            return owners.Count;
         }
         catch (Exception failure)
         {
             logger.OwnersExpired(failure, part, "unknown");
+            return expired.Count;
         }
 
         // A process that has stopped cleanly also leaves its lease to expire, but holds nothing.

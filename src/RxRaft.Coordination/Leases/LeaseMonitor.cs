@@ -27,6 +27,9 @@ internal sealed class LeaseMonitor<TState, TCommand, TResult>(ILeaseStateMachine
     /// <summary>Gets an earlier state, and the leases that have expired since then. It may block, but must not throw.</summary>
     public Action<TState, List<LeaseId>> OnExpired { get; init; } = (_, _) => { };
 
+    /// <summary>The number of leases in the node's latest state.</summary>
+    public int LeaseCount => node is null ? 0 : Table.Entries.Count;
+
     /// <remarks>Read it within the lock, so that the watch never gets an older table than before.</remarks>
     private LeaseTable Table => machine.GetLeases(node!.LatestState.State);
 

@@ -1,4 +1,5 @@
 using System.Collections.Generic;
+using System.Diagnostics.Metrics;
 using System.Linq;
 using System.Reactive.Linq;
 using System.Threading;
@@ -89,6 +90,13 @@ public sealed class RaftWorkers : IDisposable
 
     /// <inheritdoc cref="WorkerSchedule.FindProblems"/>
     internal string[] FindProblems() => [.. Runner.State.FindProblems()];
+
+    /// <remarks>A group has the count 0 from its join on, or its first failure would be no increase. Jobs have other metrics.</remarks>
+    internal IEnumerable<Measurement<long>> MeasureFailures() => Runner.State.Members.Values
+        .Select(member => member.Key.Group)
+        .Where(group => !group.StartsWith(JobState.GroupPrefix, StringComparison.Ordinal))
+        .Union(services.Failures.Keys)
+        .Select(group => new Measurement<long>(services.Failures.GetValueOrDefault(group), RaftMetrics.Tag("rxraft.workers.group", group)));
 
     /// <summary>Returns the longest time for which work on a partition has ignored its cancellation; zero if none does.</summary>
     internal TimeSpan GetLongestStoppingTime() => Runner.State.Members.Values.SelectMany(member => member.Supervisors)

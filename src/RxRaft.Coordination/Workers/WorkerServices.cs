@@ -1,4 +1,4 @@
-using System.Diagnostics.Metrics;
+using System.Collections.Concurrent;
 using System.Reactive.Concurrency;
 using System.Threading;
 using System.Threading.Tasks;
@@ -21,8 +21,8 @@ internal sealed record WorkerServices(
 
     public JobTelemetry Jobs { get; init; } = new();
 
-    /// <summary>Counts the runs that have failed; null without metrics.</summary>
-    public Counter<long>? Failures { get; init; }
+    /// <summary>The number of runs that have failed in this process, for each group that has any.</summary>
+    public ConcurrentDictionary<string, long> Failures { get; } = new(StringComparer.Ordinal);
 
     /// <inheritdoc cref="PartClient.RetryRequests"/>
     public IObservable<T> Observe<TArgument, T>(
@@ -53,22 +53,10 @@ internal sealed record WorkerServices(
             Failed = (failure, isStopping) =>
             {
                 log.Failed(failure, isStopping);
-                if (!isStopping) Threads.Run(() => CountFailure(group));
+                if (!isStopping) Failures.AddOrUpdate(group, 1, static (_, count) => count + 1);
             },
         };
     }
 
     public Task TrackAsync(WorkId work, Func<Task> run) => Work.RunAsync(work with { LeaseLifetime = Leases.Lifetime }, run);
-
-    private void CountFailure(string group)
-    {
-        try
-        {
-            Failures?.Add(1, RaftMetrics.Tag("rxraft.workers.group", group));
-        }
-        catch (Exception)
-        {
-            // A listener that fails must not end the process.
-        }
-    }
 }

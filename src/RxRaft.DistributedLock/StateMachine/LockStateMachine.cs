@@ -85,8 +85,7 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : ILeaseStateM
         var rest = expired.Aggregate(table with { Leases = leases }, (current, request) => current.Remove(request));
         var freed = table.Leases.IsPaused && !leases.IsPaused ? rest.Queues.Keys : targets;
         var granted = freed.Aggregate(rest, (current, target) => GrantToWaiters(current, target, context));
-        var hasExpired = endedIds.Count > expired.Count;       // a lease has ended, and not only requests that were given up
-        return (granted with { ExpiredCount = table.ExpiredCount + (hasExpired ? expired.Count : 0) }, new LockResult.OfLeases(result));
+        return (granted, new LockResult.OfLeases(result));
     }
 
     private static LockTable GrantToWaiters(LockTable table, LockTarget target, ApplyContext context)

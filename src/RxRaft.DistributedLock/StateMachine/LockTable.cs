@@ -11,9 +11,6 @@ internal sealed record LockTable
     /// <summary>Has a claim for each request. Its counter of tokens also numbers the arrivals.</summary>
     public LeaseTable Leases { get; init; } = new();
 
-    /// <summary>The number of holders and waiters that have expired so far, for a metric.</summary>
-    public long ExpiredCount { get; init; }
-
     public ImmutableSortedDictionary<LeaseId, LockRequest> Requests { get; private init; } =
         ImmutableSortedDictionary<LeaseId, LockRequest>.Empty;
 
@@ -25,11 +22,7 @@ internal sealed record LockTable
         ImmutableSortedDictionary<Guid, ImmutableSortedSet<long>>.Empty;
 
     public static LockTable FromSnapshot(LockSnapshot snapshot) =>
-        snapshot.Requests.Aggregate(Empty, (table, request) => table.Add(request)) with
-        {
-            Leases = snapshot.Leases,
-            ExpiredCount = snapshot.ExpiredCount,
-        };
+        snapshot.Requests.Aggregate(Empty, (table, request) => table.Add(request)) with { Leases = snapshot.Leases };
 
     /// <summary>Returns the clients for which <see cref="GetGrants"/> may differ between two tables.</summary>
     public static IEnumerable<Guid> FindClientsWithOtherGrants(LockTable before, LockTable after) =>
@@ -38,7 +31,7 @@ internal sealed record LockTable
             : before.FormerWaiters.Keys.Concat(after.FormerWaiters.Keys)
                 .Where(client => before.GetFormerWaiters(client) != after.GetFormerWaiters(client));
 
-    public LockSnapshot ToSnapshot() => new(Leases, [.. Requests.Values], ExpiredCount);
+    public LockSnapshot ToSnapshot() => new(Leases, [.. Requests.Values]);
 
     /// <summary>Returns the locks that a client has got after waiting, and still holds.</summary>
     public Grant[] GetGrants(Guid client) =>
@@ -99,7 +92,7 @@ internal sealed record LockQueue(LockTarget Held, int Holders, ImmutableSortedSe
 }
 
 /// <summary>A <see cref="LockTable"/> without its indexes: what is stored, and what nodes compare.</summary>
-internal sealed record LockSnapshot(LeaseTable Leases, LockRequest[] Requests, long ExpiredCount = 0);
+internal sealed record LockSnapshot(LeaseTable Leases, LockRequest[] Requests);
 
 /// <summary>The fencing token that the request with a number has got.</summary>
 internal readonly record struct Grant(long Number, long Token);

@@ -11,9 +11,6 @@ internal interface INodeTelemetry
     /// <summary>Samples the latency of proposals for a dashboard; null without one.</summary>
     LatencySampler? ProposalLatency { get; }
 
-    /// <summary>Samples the latency of linearizable reads for a dashboard; null without one.</summary>
-    LatencySampler? ReadLatency { get; }
-
     /// <summary>Whether all proposals are measured. If not, they bypass the methods below.</summary>
     bool MeasuresProposals { get; }
 
@@ -22,6 +19,12 @@ internal interface INodeTelemetry
 
     /// <summary>Runs and measures a proposal that is attempted once.</summary>
     Task<RequestOutcome<TResult>> MeasureProposalAttempt<TResult>(Func<Task<RequestOutcome<TResult>>> propose);
+
+    /// <summary>Runs and measures linearizable reads that begin and end together. The caller's thread does not change.</summary>
+    /// <param name="count">Their number.</param>
+    /// <param name="read">Starts them.</param>
+    /// <param name="isConfirmed">Says whether a result is a success; null if each one is.</param>
+    Task<T> MeasureReads<T>(int count, Func<Task<T>> read, Func<T, bool>? isConfirmed = null);
 }
 
 /// <summary>Measures requests, also at a node without telemetry.</summary>

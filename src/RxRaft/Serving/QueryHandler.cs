@@ -79,10 +79,9 @@ internal sealed class QueryHandler<TState, TCommand, TResult>(
     /// <summary>Makes one linearizable read. After it, every state of this node is recent enough for all earlier requests.</summary>
     private Task<RequestOutcome<bool>> ConfirmReads(int count, CancellationToken cancellationToken)
     {
-        var sample = node.Telemetry?.ReadLatency?.Start(count);
-        var read = machine.TryReadAsync(cancellationToken);
-        sample?.StopAfter(read);
-        return read;
+        return node.Telemetry?.MeasureReads(count, Start, static outcome => outcome.HasResult) ?? Start();
+
+        Task<RequestOutcome<bool>> Start() => machine.TryReadAsync(cancellationToken);
     }
 
     private async Task<Notification<Unit>> ConfirmObserversAsync(int count)

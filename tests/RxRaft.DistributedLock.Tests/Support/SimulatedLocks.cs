@@ -30,7 +30,6 @@ internal sealed class SimulatedLocks : IDisposable
         {
             Monitors[node.Id] = new(LockStateMachine.Instance, scheduler);
             Monitors[node.Id].Start(node);
-            Metrics.Watch(node);
             node.States.WithIndex().Subscribe(applied => Latest = applied.Index > Latest.Index ? applied : Latest, _ => { });
         });
         nodes.StartAndAwaitLeader();

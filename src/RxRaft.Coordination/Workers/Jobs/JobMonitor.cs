@@ -1,10 +1,8 @@
-using System.Collections.Generic;
-using System.Diagnostics.Metrics;
 using System.Linq;
 
 namespace RxRaft.Hosting;
 
-/// <summary>Derives the alarms and the metrics of jobs from the replicated state.</summary>
+/// <summary>Derives the alarms of jobs from the replicated state.</summary>
 internal static class JobMonitor
 {
     private const int MaxNamedJobs = 3;
@@ -24,16 +22,6 @@ internal static class JobMonitor
                 + (failures.HasGivenUp ? ", and has given up an occurrence" : "") + ": see rxraft jobs history"
             : $"has skipped {Dates.Format(job.TooLate!.Value)}, because it could not start within its StartingDeadline: "
                 + "catch up with rxraft jobs run, or accept the loss with rxraft jobs skip");
-
-    /// <summary>Counts the occurrences of each job by their outcomes. Only at the leader, so that a sum over the nodes is right.</summary>
-    public static IEnumerable<Measurement<long>> Measure(RaftNode<WorkerTable, WorkerCommand, WorkerResult> node) =>
-        from job in node.Completion.IsCompleted || node.State.Role is not Role.Leader ? [] : node.LatestState.State.Jobs.AsEnumerable()
-        let totals = job.Value.Totals
-        from total in new (string Name, long Count)[]
-            { ("completed", totals.Completed), ("given_up", totals.GivenUp), ("skipped", totals.Skipped) }
-        select new Measurement<long>(
-            total.Count, RaftMetrics.Tag(JobTelemetry.NameTag, JobState.GetName(job.Key)),
-            RaftMetrics.Tag(JobTelemetry.OutcomeTag, total.Name));
 
     private static string? Describe(WorkerTable table, Func<JobState, bool> hasProblem, Func<JobState, string> describe)
     {

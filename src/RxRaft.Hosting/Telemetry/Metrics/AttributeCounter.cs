@@ -28,5 +28,6 @@ internal sealed class AttributeCounter
     public bool IsEnabled => instrument.Enabled;
 
     /// <param name="value">One of the values of the attribute.</param>
-    public void Increment(string value) => Interlocked.Increment(ref totals[System.Array.IndexOf(values, value)]);
+    /// <param name="count">The number of events.</param>
+    public void Increment(string value, int count = 1) => Interlocked.Add(ref totals[System.Array.IndexOf(values, value)], count);
 }

@@ -1,4 +1,5 @@
 using System.Linq;
+using System.Threading.Tasks;
 
 namespace RxRaft.Hosting;
 
@@ -12,6 +13,11 @@ internal static class MetricTagValues
 
     private const string NotLeader = "not_leader", Busy = "busy", Unknown = "unknown", Rejected = "rejected", Unavailable = "unavailable",
         SessionExpired = "session_expired", Cancelled = "cancelled", Stopped = "stopped", Failed = "failed", ResultLost = "result_lost";
+
+    private const string Confirmed = "confirmed";
+
+    /// <summary>All outcomes of a linearizable read.</summary>
+    public static readonly string[] ReadOutcomes = [Confirmed, Failed, Cancelled];
 
     /// <summary>All reasons for a pre-vote and the election that follows it.</summary>
     public static readonly string[] CampaignReasons = [LeaderTimeout, ConnectionRefused, NoLeader, Undecided];
@@ -36,6 +42,15 @@ internal static class MetricTagValues
         RequestOutcome<TResult>.Failed => Failed,
         RequestOutcome<TResult>.ResultLost => ResultLost,
         _ => throw Unreachable.Case(outcome),
+    };
+
+    /// <summary>The tag for a read that has ended. An exception of the application's function is no failure of the cluster.</summary>
+    public static string ForRead<T>(Task<T> read, Func<T, bool>? isConfirmed) => read switch
+    {
+        { IsCompletedSuccessfully: true } => isConfirmed is null || isConfirmed(read.Result) ? Confirmed : Failed,
+        { IsCanceled: true } or { Exception.InnerException: OperationCanceledException or ObjectDisposedException } => Cancelled,
+        { Exception.InnerException: RaftRequestException } => Failed,
+        _ => Confirmed,
     };
 
     /// <summary>The tag for a proposal that threw an exception.</summary>

@@ -1,9 +1,10 @@
 using System.Diagnostics;
+using System.Threading;
 using System.Threading.Tasks;
 
 namespace RxRaft.Hosting;
 
-/// <summary>Logs the transitions of a node, counts its elections, and measures and traces proposals.</summary>
+/// <summary>Logs the transitions of a node, counts its elections, and measures its requests.</summary>
 internal sealed class NodeTelemetry(NodeEventLogger eventLogger, RaftMetrics metrics, NodeHistory history, TimeProvider time)
     : INodeTelemetry
 {
@@ -18,9 +19,6 @@ internal sealed class NodeTelemetry(NodeEventLogger eventLogger, RaftMetrics met
     public LatencySampler? ProposalLatency => history.Proposals;
 
     /// <inheritdoc/>
-    public LatencySampler? ReadLatency => history.Reads;
-
-    /// <inheritdoc/>
     public bool MeasuresProposals => metrics.MeasuresProposals || Source.HasListeners();
 
     /// <inheritdoc/>
@@ -28,6 +26,7 @@ internal sealed class NodeTelemetry(NodeEventLogger eventLogger, RaftMetrics met
     {
         latestState = transition.State;
         for (var i = 0; i < transition.Reasons.Count; i++) CountElection(transition.Reasons[i]);
+        metrics.RoundTrips.Observe(transition.State);
         history.OnTransition(transition);
         eventLogger.LogTransition(transition);
     }
@@ -39,6 +38,21 @@ internal sealed class NodeTelemetry(NodeEventLogger eventLogger, RaftMetrics met
     /// <inheritdoc/>
     public Task<RequestOutcome<TResult>> MeasureProposalAttempt<TResult>(Func<Task<RequestOutcome<TResult>>> propose) =>
         MeasureAsync(propose, MetricTagValues.ForOutcome);
+
+    /// <inheritdoc/>
+    public Task<T> MeasureReads<T>(int count, Func<Task<T>> read, Func<T, bool>? isConfirmed = null)
+    {
+        var sample = history.Reads?.Start(count);
+        var startedAt = metrics.MeasuresReads ? time.GetTimestamp() : default(long?);
+        var result = read();
+        sample?.StopAfter(result);
+        if (startedAt is { } start) RecordWhenEnded(result, count, isConfirmed, start);
+        return result;
+    }
+
+    private void RecordWhenEnded<T>(Task<T> read, int count, Func<T, bool>? isConfirmed, long startedAt) => _ = read.ContinueWith(
+        _ => metrics.RecordReads(MetricTagValues.ForRead(read, isConfirmed), count, time.GetElapsedTime(startedAt)),
+        CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
 
     private async Task<T> MeasureAsync<T>(Func<Task<T>> propose, Func<T, string> getOutcome)
     {

@@ -1,5 +1,6 @@
 using System.Collections.Generic;
 using System.Diagnostics.Metrics;
+using System.Linq;
 using System.Threading;
 
 namespace RxRaft.Hosting;
@@ -17,8 +18,8 @@ internal sealed class RaftMetrics
             [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10],
     };
 
-    private readonly AttributeCounter preVotes, elections, proposals;
-    private readonly Histogram<double> proposalDuration;
+    private readonly AttributeCounter preVotes, elections, proposals, reads;
+    private readonly Histogram<double> proposalDuration, readDuration;
     private long electionsWon;
 
     /// <param name="getState">Returns the current state of the node; null if it does not run.</param>
@@ -26,11 +27,12 @@ internal sealed class RaftMetrics
     /// <param name="measureOutboxes">The source of the outbox metrics.</param>
     /// <param name="getQueries">The source of the metrics of observed queries.</param>
     /// <param name="partAlarms">The kinds of alarms that parts have added.</param>
+    /// <param name="getFeeds">Returns the number of subscribers of each feed.</param>
     public RaftMetrics(
         IMeterFactory meterFactory, ResolvedRaftOptions options, Func<NodeState?> getState, ITransport transport,
         Func<IEnumerable<OutboxMeasurement>>? measureOutboxes = null,
         Func<IEnumerable<(string Part, string Query, QueryCounters Counters)>>? getQueries = null,
-        IEnumerable<AlarmKind>? partAlarms = null)
+        IEnumerable<AlarmKind>? partAlarms = null, Func<IEnumerable<(string Part, int Subscribers)>>? getFeeds = null)
     {
         var meter = meterFactory.Create(new MeterOptions(MeterName)
         {
@@ -46,6 +48,15 @@ internal sealed class RaftMetrics
         proposalDuration     = meter.CreateHistogram(
             "rxraft.proposal.duration", "s", "Time of a proposal with all its attempts, by rxraft.proposal.outcome",
             tags: null, DurationBuckets);
+        reads                = new(meter, "rxraft.reads", "{read}", "Linearizable reads at this node, also of remote clients, by outcome",
+            ("rxraft.read.outcome", MetricTagValues.ReadOutcomes));
+        readDuration         = meter.CreateHistogram(
+            "rxraft.read.duration", "s", "Time of a linearizable read, or of a batch of remote ones, by rxraft.read.outcome",
+            tags: null, DurationBuckets);
+        RoundTrips           = new(meter.CreateHistogram(
+            "rxraft.peer.round_trip.duration", "s",
+            "On the leader: time from a heartbeat to its answer, which may wait for a write of the follower, by rxraft.peer.id",
+            tags: null, DurationBuckets));
         StorageWriteDuration = meter.CreateHistogram(
             "rxraft.storage.write.duration", "s", "Time until a write to the storage is durable", tags: null, DurationBuckets);
 
@@ -54,7 +65,13 @@ internal sealed class RaftMetrics
         NodeGauges.Add(meter, getState, partAlarms ?? []);
         OutboxMetrics.Add(meter, () => getState() is null || measureOutboxes is null ? [] : measureOutboxes());
         QueryMetrics.Add(meter, () => getState() is null || getQueries is null ? [] : getQueries());
+        meter.CreateObservableUpDownCounter(
+            "rxraft.feed.subscriber.count", MeasureFeeds, "{subscriber}", "Local and remote subscribers at this node, by rxraft.part.name");
         if (transport is TcpTransport tcp) AddConnectionMetrics(meter, tcp, getState);
+
+        IEnumerable<Measurement<long>> MeasureFeeds() =>
+            from feed in getState() is null || getFeeds is null ? [] : getFeeds()
+            select new Measurement<long>(feed.Subscribers, Tag("rxraft.part.name", ClientPermissions.GetName(feed.Part)));
     }
 
     private static void AddConnectionMetrics(Meter meter, TcpTransport transport, Func<NodeState?> getState)
@@ -75,6 +92,11 @@ internal sealed class RaftMetrics
     /// <summary>Whether any listener collects the metrics of proposals.</summary>
     public bool MeasuresProposals => proposalDuration.Enabled || proposals.IsEnabled;
 
+    /// <summary>Whether any listener collects the metrics of reads.</summary>
+    public bool MeasuresReads => readDuration.Enabled || reads.IsEnabled;
+
+    public PeerRoundTrips RoundTrips { get; }
+
     public void CountPreVote(string reason) => preVotes.Increment(reason);
 
     public void CountElection(string reason) => elections.Increment(reason);
@@ -85,6 +107,12 @@ internal sealed class RaftMetrics
     {
         proposals.Increment(outcome);
         ExceptionSafeTelemetry.Invoke(() => proposalDuration.Record(duration.TotalSeconds, Tag("rxraft.proposal.outcome", outcome)));
+    }
+
+    public void RecordReads(string outcome, int count, TimeSpan duration)
+    {
+        reads.Increment(outcome, count);
+        ExceptionSafeTelemetry.Invoke(() => readDuration.Record(duration.TotalSeconds, Tag("rxraft.read.outcome", outcome)));
     }
 
     public static KeyValuePair<string, object?> Tag(string name, object value) => new(name, value);

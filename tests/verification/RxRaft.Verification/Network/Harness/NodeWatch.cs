@@ -42,6 +42,14 @@ internal sealed class NodeWatch(World world) : INodeThreads, INodeTelemetry
 
     public Task StopAsync() => Inner.StopAsync();
 
+    public Task<T> MeasureReads<T>(int count, Func<Task<T>> read, Func<T, bool>? isConfirmed)
+    {
+        var sample = ReadLatency.Start(count);
+        var result = read();
+        sample?.StopAfter(result);
+        return result;
+    }
+
     public void OnTransition(Transition transition)
     {
     }

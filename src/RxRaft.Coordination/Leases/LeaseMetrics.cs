@@ -1,0 +1,34 @@
+using System.Collections.Concurrent;
+using System.Collections.Generic;
+using System.Diagnostics.Metrics;
+using System.Linq;
+
+namespace RxRaft.Hosting;
+
+/// <summary>The metrics of all parts with leases at one node. Thread-safe.</summary>
+internal sealed class LeaseMetrics
+{
+    private readonly ConcurrentDictionary<string, Func<int>> leaseCounts = [];
+    private readonly ConcurrentDictionary<string, long> expiredCounts = [];
+
+    public LeaseMetrics(IMeterFactory meters)
+    {
+        var meter = meters.Create(RaftMetrics.MeterName);
+
+        // Every node has the same leases, so this is a gauge: a sum over the nodes would be wrong.
+        meter.CreateObservableGauge(
+            "rxraft.lease.count", () => Measure(part => leaseCounts[part]()), "{lease}",
+            "Leases in the state of this node, one for each process that uses a part, by rxraft.part.name");
+        meter.CreateObservableCounter(
+            "rxraft.lease.expired", () => Measure(expiredCounts.GetValueOrDefault), "{lease}",
+            "Leases that have expired with a lock or with work while this node has led, by rxraft.part.name");
+    }
+
+    public void AddPart(string part, Func<int> countLeases) => leaseCounts[part] = countLeases;
+
+    public void CountExpired(string part, int count) => expiredCounts.AddOrUpdate(part, count, (_, earlier) => earlier + count);
+
+    private IEnumerable<Measurement<long>> Measure(Func<string, long> getValue) => leaseCounts.Keys
+        .Order(StringComparer.Ordinal)
+        .Select(part => new Measurement<long>(getValue(part), RaftMetrics.Tag("rxraft.part.name", part)));
+}
