@@ -1,4 +1,4 @@
-# Alert rules for Prometheus about the outbox. Use them together with ../RxRaft.Samples.FeatureFlags/monitoring/alerts.yml.
+# Alert rules for Prometheus about the outbox. Use them together with ../../src/chart/alerts.yml.
 # They go by age, because a receiver that hangs causes few failures, and a large backlog may be on time.
 # Every replica reports the age. The median ignores one that is cut off, and so has an old state.
 groups:

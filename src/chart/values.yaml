@@ -79,6 +79,11 @@ listenAddress: "[::]"
 # The port of /metrics, or of the API in your own image. The service raft-http leads to it.
 httpPort: 8080
 
+# A PodMonitor for /metrics, and the alert rules of alerts.yml. They need the Prometheus Operator.
+monitoring:
+  enabled: false
+  labels: {}              # those by which your Prometheus selects both, such as release: prometheus
+
 # For the jobs that back up, restore and check. Their pods also get the top-level podAnnotations and podLabels.
 # For the same key, the value here wins.
 jobs:

@@ -5,7 +5,7 @@ using System.Text.RegularExpressions;
 
 namespace RxRaft.Tool;
 
-/// <summary>The dashboard and the alert rules of the sample use only what it exports. Prometheus would silently return nothing.</summary>
+/// <summary>The dashboard and the alert rules use only what the sample exports. Prometheus would silently return nothing.</summary>
 [Collection(MetricsCollection.Name)]
 public sealed class MonitoringTests(MonitoringTests.Scrape scrape) : IClassFixture<MonitoringTests.Scrape>
 {
@@ -14,7 +14,7 @@ public sealed class MonitoringTests(MonitoringTests.Scrape scrape) : IClassFixtu
     [Fact]
     public void Dashboard_uses_only_exported_metrics_labels_and_values()
     {
-        var dashboard = JsonNode.Parse(Read("dashboard.json").Replace("$job", "flags", StringComparison.Ordinal))!;
+        var dashboard = JsonNode.Parse(Read("dashboard.json").Replace("$job", "rxraft", StringComparison.Ordinal))!;
         var targets = dashboard["panels"]!.AsArray().SelectMany(panel => panel!["targets"]!.AsArray()).ToList();
         var variable = Regex.Match($"{dashboard["templating"]}", @"label_values\((\w+), (\w+)\)");
 
@@ -30,6 +30,14 @@ public sealed class MonitoringTests(MonitoringTests.Scrape scrape) : IClassFixtu
 
         Assert.NotEmpty(rules);
         Assert.All(rules, rule => Assert.Empty(FindUnknownNames(rule.Split("expr:")[1].Split("for:")[0], rule)));
+    }
+
+    [Fact]
+    public void Each_selector_of_the_alerts_names_the_job_so_that_two_clusters_do_not_share_their_alerts()
+    {
+        var queries = Read("alerts.yml").Split("expr:")[1..].Select(rule => Regex.Replace(rule.Split("for:")[0], Grouping, ""));
+
+        Assert.All(queries, query => Assert.DoesNotMatch(@"\b(rxraft_\w+|up)\b(?![=!]|\{job=""rxraft"")", query));
     }
 
     [Theory]
@@ -84,7 +92,13 @@ public sealed class MonitoringTests(MonitoringTests.Scrape scrape) : IClassFixtu
             await replicas.SetFlag(replicas.Leader, "a");
 
             var job = Find(Read("prometheus.yml"), @"job_name: (\w+)").Single().First;
-            var page = await replicas.Http.GetStringAsync($"{replicas.GetUrl(replicas.Leader)}/metrics");
+            var page = "";
+            await Replicas.WaitUntil(async () =>
+            {
+                page = await replicas.Http.GetStringAsync($"{replicas.GetUrl(replicas.Leader)}/metrics");
+                return Regex.IsMatch(page, "^rxraft_state_room", RegexOptions.Multiline)
+                    && Regex.IsMatch(page, "^rxraft_peer_round_trip", RegexOptions.Multiline);
+            });
             Labels = Find($"up 1\n{page}", @"^(\w+)(.*)")
                 .SelectMany(series => Find($"{series.Second} job=\"{job}\" instance=\"\"", Matcher).Select(label => (series.First, label)))
                 .ToLookup(pair => pair.First, pair => pair.label);
