@@ -17,11 +17,12 @@ public static class RaftEndpointRouteBuilderExtensions
     /// <summary>The key under which RxRaft.Orleans registers its part in a silo.</summary>
     private const string SiloKey = "orleans-silo";
 
-    /// <summary>What protects the status of each node. Its dashboard shows the same, and must not be open by mistake.</summary>
-    private static readonly ConditionalWeakTable<RaftOperations, IEndpointFilter> StatusFilters = [];
+    /// <summary>What protects the status in each web application. Its dashboard shows the same, and must not be open by mistake.</summary>
+    /// <remarks>Not for each node, because the server for operators is a second application with rules of its own.</remarks>
+    private static readonly ConditionalWeakTable<EndpointDataSource, IEndpointFilter> StatusFilters = [];
 
     /// <summary>Likewise, what <c>RequireAuthorization</c> has added to the status or to a group around it.</summary>
-    private static readonly ConditionalWeakTable<RaftOperations, EndpointMetadataCollection> StatusMetadata = [];
+    private static readonly ConditionalWeakTable<EndpointDataSource, EndpointMetadataCollection> StatusMetadata = [];
 
     /// <summary>Lets the endpoints of <see cref="MapRaft"/> and the dashboard answer while hosted services start.</summary>
     /// <param name="builder">An application on Kestrel. Call this after <c>UseKestrel</c>, if you use that.</param>
@@ -53,6 +54,7 @@ public static class RaftEndpointRouteBuilderExtensions
         options ??= new();
         var operations = GetOperations(app, nameof(MapRaft));
         var endpoints = new RaftEndpoints(operations);
+        var routes = app.ServiceProvider.GetRequiredService<EndpointDataSource>();
         var all = app.MapGroup(options.Path).WithTags("Raft").AddEndpointFilter(Problems.CatchAsync)
             .ProducesProblem(401).ProducesProblem(403).ProducesProblem(503);
         if (app.ServiceProvider.GetService<EarlyStart>() is { } earlyStart) earlyStart.Allow(options.Path, all);
@@ -69,10 +71,10 @@ public static class RaftEndpointRouteBuilderExtensions
             var filter = PolicyFilter.Create(app.ServiceProvider, options.StatusPolicy);
             status.AddEndpointFilter(filter);
             stopCheck.AddEndpointFilter(filter);
-            StatusFilters.AddOrUpdate(operations, filter);
+            StatusFilters.AddOrUpdate(routes, filter);
         }
 
-        status.Finally(endpoint => StatusMetadata.AddOrUpdate(operations, new(endpoint.Metadata)));
+        status.Finally(endpoint => StatusMetadata.AddOrUpdate(routes, new(endpoint.Metadata)));
 
         // No change is a POST, because a form on another site could send that with the cookies of an operator.
         var restricted = all.MapGroup("").AddEndpointFilter(PolicyFilter.Create(app.ServiceProvider, options.OperatorPolicy))
@@ -122,15 +124,16 @@ public static class RaftEndpointRouteBuilderExtensions
     {
         ArgumentNullException.ThrowIfNull(app);
         options ??= new();
-        var operations = GetOperations(app, nameof(MapRaftDashboard));
+        _ = GetOperations(app, nameof(MapRaftDashboard));
         var node = app.ServiceProvider;
+        var routes = node.GetRequiredService<EndpointDataSource>();
         var all = app.MapGroup(options.Path).MapGroup(DashboardEndpoints.Segment).ExcludeFromDescription();
         app.ServiceProvider.GetService<EarlyStart>()?.Allow(options.Path, all);
         var own = options.StatusPolicy is null ? null : PolicyFilter.Create(app.ServiceProvider, options.StatusPolicy);
         all.AddEndpointFilter((context, next) =>            // for each request, because MapRaft may be called after this method
-            (own ?? (StatusFilters.TryGetValue(operations, out var shared) ? shared : null))?.InvokeAsync(context, next) ?? next(context));
+            (own ?? (StatusFilters.TryGetValue(routes, out var shared) ? shared : null))?.InvokeAsync(context, next) ?? next(context));
         if (own is null)
-            all.AddEndpointFilter((context, next) => StatusMetadata.TryGetValue(operations, out var metadata)
+            all.AddEndpointFilter((context, next) => StatusMetadata.TryGetValue(routes, out var metadata)
                 ? PolicyFilter.AuthorizeAsync(metadata, context, next)
                 : next(context));
 

@@ -109,6 +109,19 @@ public sealed class DashboardTests : IDisposable
     }
 
     [Theory]
+    [InlineData(null, HttpStatusCode.OK), InlineData("deny", HttpStatusCode.Forbidden)]
+    public async Task Server_for_operators_does_not_change_the_rules_of_the_page(string? policy, HttpStatusCode expected)
+    {
+        await using var app = CreateApplication(
+            (services, raft) => services.AddRaft(raft).AddOperatorServer(), $"OperatorListen={FreePorts.GetEndPoint()}");
+        app.MapRaft(new() { StatusPolicy = policy });
+        app.MapRaftDashboard();
+        await app.StartAsync();
+
+        Assert.Equal(expected, await GetStatusCode("/raft/dashboard"));
+    }
+
+    [Theory]
     [InlineData(false), InlineData(true)]
     public async Task Page_needs_the_authorization_that_a_convention_requires_for_the_status(bool isOnGroup)
     {
