@@ -20,7 +20,7 @@ public static class CommandStreamExtensions
     /// It fails with a <see cref="CommandStreamException"/>, which says which commands were applied, if the state machine throws for a
     /// command, a command is null, cannot be serialized or is rejected, a result is lost, the stream's session expires while a command is
     /// retried, or the node or client stops, also by disposal. It has no time limit: while the cluster cannot be reached, has no quorum or
-    /// is short of disk space, it waits. For a limit, add Rx's <c>Timeout</c>. Only the wait for the start of a hosted node ends after
+    /// has a full disk or state, it waits. For a limit, add Rx's <c>Timeout</c>. Only the wait for the start of a hosted node ends after
     /// <c>RequestTimeout</c>.
     /// </returns>
     /// <exception cref="ArgumentNullException">An argument is null.</exception>

@@ -56,7 +56,7 @@ public class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<TState,
             runtime.Threads.Timers, runtime.Threads.LeaderWork);
 
         LocalChannel<TState, TCommand, TResult> CreateChannel(ClientRequests requests) =>
-            new(runtime.View, requests, proposing, () => ElapsedTime, () => KeyCapacity, part);
+            new(runtime.View, requests, proposing, () => ElapsedTime, () => KeyCapacity, FindLackOfRoom, part);
     }
 
     /// <inheritdoc/>
@@ -111,7 +111,7 @@ public class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<TState,
     /// <exception cref="CommandFailedException">The state machine threw an exception for the command.</exception>
     /// <exception cref="ResultLostException">An earlier attempt or request has applied the command, and its result is gone.</exception>
     /// <exception cref="RaftRequestException">
-    /// The command was rejected: its feature level is not active, the cluster is short of disk space, or the node has stopped applying or
+    /// The command was rejected: its feature level is not active, a disk or the state is full, or the node has stopped applying or
     /// was removed. Or <see cref="CommonNodeOptions.RequestTimeout"/> has passed, a retry was rejected, or the cluster has dropped the
     /// node's session. Unless <see cref="RaftException.IsRetrySafe"/> is true, the command may have been applied.
     /// </exception>
@@ -307,6 +307,10 @@ public class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<TState,
     /// <remarks>It has no metrics and traces, because those would need the thread pool for its result.</remarks>
     internal Task<TResult> ProposeInternalAsync(TCommand command, CancellationToken cancellationToken) =>
         internalClient.Propose(command, null, CommandProposer<TCommand, TResult>.WholeResult, onTimeout: null, cancellationToken);
+
+    /// <inheritdoc cref="StateQuota.FindRefusal"/>
+    internal RequestOutcome? FindLackOfRoom() => StateQuota.FindRefusal(State, Part)
+        ?? (Applier.Meter is { IsOutrun: true } ? new RequestOutcome.Busy($"{Id} is measuring its state, which may be full") : null);
 
     /// <summary>Returns the state machine with the checks of a real node. A simulation has its own.</summary>
     private static IStateMachine<TState, TCommand, TResult> AddChecks(IStateMachine<TState, TCommand, TResult> machine, NodeRuntime runtime)

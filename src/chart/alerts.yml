@@ -101,7 +101,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "More than 5 % of the commands to {{ $labels.job }} fail"
-          description: The dashboard shows their outcomes.
+          description: The Grafana dashboard shows their outcomes.
 
       - alert: RaftReadsFail
         expr: sum by (job) (rate(rxraft_reads_total{job="rxraft", rxraft_read_outcome="failed"}[5m]))

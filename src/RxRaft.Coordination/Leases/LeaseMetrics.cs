@@ -30,5 +30,5 @@ internal sealed class LeaseMetrics
 
     private IEnumerable<Measurement<long>> Measure(Func<string, long> getValue) => leaseCounts.Keys
         .Order(StringComparer.Ordinal)
-        .Select(part => new Measurement<long>(getValue(part), RaftMetrics.Tag("rxraft.part.name", part)));
+        .Select(part => new Measurement<long>(getValue(part), RaftMetrics.PartTag(part)));
 }

@@ -18,7 +18,7 @@ internal sealed class WorkerStateMachine(WorkerLimits limits)
 
     public override WorkerTable InitialState { get; } = new();
 
-    // The commands that take work and locks also release them, and what a process has added ends with its lease.
+    // All commands pass: the same ones take and release work, and what a process has added is removed with its lease.
     public override bool FreesMemory(WorkerCommand command) => true;
 
     /// <summary>Says what is wrong with the arguments of a join.</summary>

@@ -85,16 +85,18 @@ public sealed record AlarmKind(string Name)
 
     /// <summary>The states have reached three quarters of <see cref="Limits.MaxStateBytes"/>. All commands are still accepted.</summary>
     /// <remarks>
-    /// Remove data, or restart the nodes one by one with more memory. <c>rxraft status</c> shows the size of each part.
+    /// Remove data, or restart the nodes one by one with more memory, and with a higher limit if you have set one.
+    /// <c>rxraft status</c> shows the size of each part.
     /// </remarks>
     public static readonly AlarmKind StateNearlyFull = new(nameof(StateNearlyFull));
 
     /// <summary>
     /// The states have reached <see cref="Limits.MaxStateBytes"/>. If this node leads or the quorum needs it, the commands of large parts
-    /// are rejected unless they free memory. Ends a sixteenth below the limit.
+    /// are rejected unless they free memory. Ends below 15/16 of the limit.
     /// </summary>
     /// <remarks>
-    /// Remove data; if those commands are rejected too, run <c>rxraft admit</c> first. Or restart the nodes one by one with more memory.
+    /// Remove data. If the commands that remove it are rejected, run <c>rxraft admit</c> first. Or restart the nodes one by one with more
+    /// memory, and with a higher limit if you have set one.
     /// </remarks>
     public static readonly AlarmKind StateFull = new(nameof(StateFull));
 

@@ -71,7 +71,7 @@ public sealed record NodeState(
     /// <summary>The wall clocks of this node and of the others, and the last entry for timers.</summary>
     public ClockState Clock { get; init; } = ClockState.Initial;
 
-    /// <summary>The free disk space, and what follows from a shortage.</summary>
+    /// <summary>The free disk space, the sizes of the states, and what follows from a shortage.</summary>
     public SpaceState Space { get; init; } = SpaceState.Initial;
 
     /// <summary>How well the state machine keeps up.</summary>

@@ -17,7 +17,7 @@ internal sealed record Supervisor(bool ReportsProgress = false) : IReducer<Super
     /// <remarks>It is above the usual timeouts: 100 s for <c>HttpClient</c>, and 130 s for a TCP connect on Linux.</remarks>
     public static readonly TimeSpan LongRun = TimeSpan.FromMinutes(3);
 
-    // Not stored as options, whose equality would start LanguageExt's scan of all types. A dictionary compares each new value.
+    // Not stored as options: SetItem of a dictionary compares supervisors, which would start LanguageExt's scan of all types.
     private readonly long? token, grantedToken, finishedToken;
     private readonly FailureStreak? failures;
 

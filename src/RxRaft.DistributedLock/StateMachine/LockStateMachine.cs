@@ -28,6 +28,9 @@ internal sealed class LockStateMachine(int maxRequests = 100_000) : ILeaseStateM
 
     public ISerializer<LockResult> ResultSerializer => LockSerializer.Instance;
 
+    // The number of requests has a limit of its own, and a holder must always be able to release its lock.
+    public bool FreesMemory(LockCommand command) => true;
+
     public object GetComparedValue(LockTable state) => state.ToSnapshot();
 
     public LeaseTable GetLeases(LockTable state) => state.Leases;

@@ -131,6 +131,9 @@ public sealed record NodeReport
     /// <summary>By how many bytes the states can grow until <see cref="Limits.MaxStateBytes"/>; null until they are measured.</summary>
     public long? StateRoomBytes { get; init; }
 
+    /// <summary>For how long at most this leader still accepts all commands although the state is full; otherwise null.</summary>
+    public double? AdmissionSeconds { get; init; }
+
     /// <inheritdoc cref="NodeStatus.SnapshotFeatureLevel"/>
     public required int SnapshotFeatureLevel { get; init; }
 

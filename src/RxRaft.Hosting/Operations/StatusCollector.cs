@@ -78,16 +78,20 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
             MaxFailureTolerance = tolerance?.Max,
             ToleranceDescription = tolerance?.Describe(),
             Clients = ClientStatuses.Combine(reports.SelectMany(report => report.Clients)),
-            StateDescription = DescribeStates(reports.Select(report => report.Node)),
+            StateDescription = DescribeStates([.. reports.Select(report => report.Node)]),
         };
     }
 
-    private static string? DescribeStates(IEnumerable<NodeReport> nodes)
+    private static string? DescribeStates(NodeReport[] nodes)
     {
         if (nodes.MinBy(node => node.StateRoomBytes) is not { StateRoomBytes: { } room } fullest) return null;
 
         var parts = fullest.StateBytes.OrderByDescending(part => part.Value).Select(part => $"{part.Key} {TextFormat.Bytes(part.Value)}");
-        return $"State at S{fullest.Id}: {string.Join(", ", parts)}; " + (room > 0 ? $"room for {TextFormat.Bytes(room)} more" : "full");
+        var admission = nodes.Max(node => node.AdmissionSeconds) is { } seconds
+            ? TextFormat.Invariant($"; all commands are admitted for another {seconds:0} s")
+            : "";
+        return $"State at S{fullest.Id}: {string.Join(", ", parts)}; "
+            + (room > 0 ? $"room for {TextFormat.Bytes(room)} more" : "full") + admission;
     }
 
     private async Task<(NodeId Peer, OperatorReply? Reply, bool IsLate)> AskAsync(
@@ -154,6 +158,7 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
         SnapshotBytes = state.Snapshot.Size,
         StateBytes = (state.Space.Sizes?.Parts ?? []).ToDictionary(size => ClientPermissions.GetName(size.Part), size => size.Bytes),
         StateRoomBytes = StateQuota.GetRoom(state),
+        AdmissionSeconds = StateQuota.GetAdmissionTime(state)?.TotalSeconds,
         SnapshotFeatureLevel = Math.Max(1, state.Snapshot.Configuration.Metadata.FeatureLevel),
         DiskLatencySeconds = running.Storage.Latency.TotalSeconds,
         MaxFeatureLevel = state.Identity.Info.GetMaxFeatureLevel(PartLevel.Main),

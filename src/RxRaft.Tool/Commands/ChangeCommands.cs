@@ -114,7 +114,7 @@ internal static class ChangeCommands
             {
                 var duration = input.GetValue(seconds);
                 var change = client.ChangeAsync(HttpMethod.Put, $"admission/{duration}", body: null, cancellationToken);
-                var status = await ShowWaitAsync(change, "Admitting commands", output);
+                var status = await ShowWaitAsync(change, "Waiting for the leader", output);
                 output.Print(status, duration == 0
                     ? "The limit of the state applies again."
                     : $"All commands are admitted for {duration} s, unless the state grows by 1/16 of its limit or the leader changes.");

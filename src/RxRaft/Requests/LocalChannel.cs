@@ -6,9 +6,10 @@ namespace RxRaft;
 /// <summary>Carries the attempts of callers in this process to their node.</summary>
 /// <param name="getElapsedTime">Returns the <see cref="ApplyContext.ElapsedTime"/> of the last entry that the node has applied.</param>
 /// <param name="getKeyCapacity">Returns how many idempotency keys fit into the memory.</param>
+/// <param name="findLackOfRoom">Returns the outcome of a command that frees no memory; null if it may be proposed.</param>
 internal sealed class LocalChannel<TState, TCommand, TResult>(
     LocalNodeView node, ClientRequests requests, IStateMachine<TState, TCommand, TResult> stateMachine, Func<TimeSpan> getElapsedTime,
-    Func<int> getKeyCapacity, string part)
+    Func<int> getKeyCapacity, Func<RequestOutcome?> findLackOfRoom, string part)
     : ICommandChannel<TCommand, TResult>
 {
     public IRequestChannel Requests => requests;
@@ -44,7 +45,7 @@ internal sealed class LocalChannel<TState, TCommand, TResult>(
 
     /// <remarks>RxRaft's own commands pass. An item of an outbox that could not be marked as done would be sent again.</remarks>
     private RequestOutcome? FindRefusal(PreparedCommand command) =>
-        command.FreesMemory || requests == requests.Internal ? null : StateQuota.FindRefusal(node.State, part);
+        command.FreesMemory || requests == requests.Internal ? null : findLackOfRoom();
 
     private void Submit(ClientCommand<TResult> command) => requests.Propose(command, command.Prepared.Key is var (text, callStart)
         ? PreparedCommand.CreateKey(text, node.State.Options, getKeyCapacity(), getElapsedTime(), callAge: node.Now - callStart)

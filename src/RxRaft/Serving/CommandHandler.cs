@@ -163,7 +163,7 @@ internal sealed class CommandHandler<TState, TCommand, TResult>(
             Latency = node.Telemetry?.ProposalLatency?.Start(),
         };
         if (node.Telemetry is { MeasuresProposals: true } telemetry) _ = telemetry.MeasureProposalAttempt(attempt.ObserveAttempt);
-        if (!prepared.FreesMemory && StateQuota.FindRefusal(node.State, node.Part) is { } refusal)
+        if (!prepared.FreesMemory && node.FindLackOfRoom() is { } refusal)
             attempt.OnOutcome(RequestOutcome<TResult>.From(refusal));
         else
             machine.Requests.Enqueue(attempt, new Payload.Command(request, command.FirstUnanswered, prepared.Bytes) { Key = key });

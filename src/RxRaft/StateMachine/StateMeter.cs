@@ -26,9 +26,21 @@ internal sealed class StateMeter<TState>(
     private readonly IStopwatch clock = timers.StartStopwatch();
     private TState? latest;
     private CopySize size;
-    private long maxGrowth, lastGrowth;
+    private long maxGrowth, maxGrowthOfWalk, lastGrowth;
+    private double growthPerByte;
+    private volatile bool isOutrun;
     private TimeSpan lastEnd = -MinLongPause, lastDuration, restorePauseEnd, plannedStart = TimeSpan.MaxValue;
     private bool hasChanged, isRunning;
+
+    /// <summary>
+    /// Whether the state would be well above the limit by now, if it has grown as it did before the last walk. That is no proof, so
+    /// commands only wait for the next walk.
+    /// </summary>
+    public bool IsOutrun => isOutrun;
+
+    private long Room => memory.Limit - memory.Total;
+
+    private long Margin => StateQuota.GetMargin(memory.Limit);
 
     /// <summary>Takes a new state.</summary>
     /// <param name="newBytes">By how much it can have grown.</param>
@@ -38,6 +50,7 @@ internal sealed class StateMeter<TState>(
         {
             (latest, hasChanged) = (state, true);
             maxGrowth += newBytes;
+            PredictSize();
             PlanWalk();
         }
     }
@@ -59,15 +72,17 @@ internal sealed class StateMeter<TState>(
 
     private TimeSpan GetNextStart()
     {
-        var (room, margin) = (memory.Limit - memory.Total, memory.Limit / 16);
+        var (room, margin) = (Room, Margin);
         var mayBeFillingUp = maxGrowth > Math.Max(room / 2, margin);
-        if (mayBeFillingUp && lastGrowth > margin / 16) return lastEnd;
+        if (isOutrun || (mayBeFillingUp && lastGrowth > margin / 16)) return lastEnd;
 
         // At the limit, writers wait for the news that data was removed.
         return mayBeFillingUp || room <= margin
             ? lastEnd + Durations.Max(MinShortPause, ShortPause * lastDuration)
             : Durations.Max(restorePauseEnd, lastEnd + Durations.Max(MinLongPause, LongPause * lastDuration));
     }
+
+    private void PredictSize() => isOutrun = growthPerByte * (maxGrowthOfWalk + maxGrowth) > Math.Max(0, Room) + Margin;
 
     private void PlanWalk()
     {
@@ -87,7 +102,7 @@ internal sealed class StateMeter<TState>(
         {
             if (isRunning || !hasChanged || timer.IsDisposed) return;
 
-            (state, latest) = (latest!, default);
+            (state, latest, maxGrowthOfWalk) = (latest!, default, maxGrowth);
             (isRunning, hasChanged, maxGrowth, plannedStart) = (true, false, 0, TimeSpan.MaxValue);
         }
 
@@ -98,7 +113,9 @@ internal sealed class StateMeter<TState>(
         lock (gate)
         {
             lastGrowth = measured.Whole - size.Whole;
-            (size, lastEnd, lastDuration, isRunning) = (measured, end, end - start, false);
+            growthPerByte = Math.Clamp((double)lastGrowth / Math.Max(1, maxGrowthOfWalk), 0, 1);
+            (size, lastEnd, lastDuration, isRunning, maxGrowthOfWalk) = (measured, end, end - start, false, 0);
+            PredictSize();
             PlanWalk();
         }
     }

@@ -7,14 +7,14 @@ using System.Threading.Tasks;
 
 namespace RxRaft;
 
-/// <summary>One user's share of an <see cref="EventLoop"/>. The first users of one kind each have a whole one.</summary>
+/// <summary>One user's share of an <see cref="EventLoop"/>. The first 32 users with one name each get a thread.</summary>
 /// <remarks>
-/// Each collection of garbage visits every thread. With two threads for each of 900 clients, a process stood still for half of the time,
-/// and lost its leases.
+/// With two threads for each of 900 clients, a process on two cores lost its leases without any fault. Each garbage collection
+/// must stop and scan all threads.
 /// </remarks>
 internal sealed class SharedLoop : LocalScheduler, IEventLoop
 {
-    /// <summary>For each name.</summary>
+    /// <summary>The maximum number of threads for one name.</summary>
     public const int MaxThreads = 32;
 
     private static readonly Lock Gate = new();

@@ -121,8 +121,10 @@ public sealed class FullStateTests : IDisposable
 
         Admit(seconds: 10);
 
+        Assert.EndsWith("full; all commands are admitted for another 10 s", Status.StateDescription, StringComparison.Ordinal);
         Assert.Equal(105, Resize(105, test.Follower));
         test.Advance(10);
+        Assert.EndsWith("; full", Status.StateDescription, StringComparison.Ordinal);
         AssertRefused(test.Follower);
     }
 

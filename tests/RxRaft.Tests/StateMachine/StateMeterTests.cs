@@ -49,6 +49,19 @@ public sealed class StateMeterTests : IDisposable
         Assert.InRange(walked.Count, 15, 22);
     }
 
+    [Theory]
+    [InlineData(200, true), InlineData(1_000_000, false)]
+    public void Meter_is_outrun_until_the_next_walk_if_earlier_allocations_were_growth(long allocatedBefore, bool isOutrun)
+    {
+        Change(to: 100, allocatedBefore, thenSeconds: 2);
+
+        meter.OnChanged(100, newBytes: 4_000);
+        Assert.Equal(isOutrun, meter.IsOutrun);
+
+        scheduler.AdvanceBy(2 * TimeSpan.TicksPerSecond);
+        Assert.False(meter.IsOutrun);
+    }
+
     [Fact]
     public void Removal_at_the_limit_is_noticed_soon()
     {

@@ -16,10 +16,13 @@ internal static class StateQuota
     /// <summary>Returns the bytes by which the states can grow until they are full; null if they have not been measured.</summary>
     public static long? GetRoom(NodeState state) => IsFull(state) ? 0 : state.Space.Sizes?.Limit - state.Space.Sizes?.Total;
 
-    /// <summary>Raises or ends the alarms. Each ends a margin below its start, so that it does not flap.</summary>
+    /// <summary>Returns the bytes by which a state must shrink to end an alarm, and by which it may grow during an admission.</summary>
+    public static long GetMargin(long limit) => Math.Max(1, limit / 16);
+
+    /// <summary>Raises or ends the alarms. Each ends a margin below its threshold, so that it does not flap.</summary>
     public static Transition OnMeasured(NodeState state, StateSizes sizes)
     {
-        var (warningLevel, margin) = (sizes.Limit / 4 * 3, GetMargin(sizes));
+        var (warningLevel, margin) = (sizes.Limit / 4 * 3, GetMargin(sizes.Limit));
         var wasWarned = IsFull(state) || state.HasAlarm(AlarmKind.StateNearlyFull);
         var isFull = sizes.Total >= sizes.Limit - (IsFull(state) ? margin : 0);
         var isNearlyFull = !isFull && sizes.Total >= warningLevel - (wasWarned ? margin : 0);
@@ -29,7 +32,7 @@ internal static class StateQuota
             .Then(now => SetAlarm(now, AlarmKind.StateFull, isFull, () => DescribeFull(sizes)));
     }
 
-    /// <summary>Admits all commands for a while. That includes the writers that have filled the state, so growth ends it, too.</summary>
+    /// <summary>Admits all commands for a while. Growth also ends that, because the earlier writers may still run.</summary>
     public static Transition OnAdmitCommands(NodeState state, RequestId request, TimeSpan duration)
     {
         if (duration < TimeSpan.Zero || duration > MaxWaiver)
@@ -38,12 +41,16 @@ internal static class StateQuota
         if (state.Space.Sizes is not { } sizes)
             return state.Reject(request, RejectionCause.NoState, $"{state.Self} has not measured its state yet: try again");
 
-        var waiver = new QuotaWaiver(state.Now + duration, sizes.Total + GetMargin(sizes));
+        var waiver = new QuotaWaiver(state.Now + duration, sizes.Total + GetMargin(sizes.Limit));
         return (state with { Role = leader with { QuotaWaiver = waiver } }).Answer(request, new RequestOutcome.Done());
     }
 
     public static bool IsWaived(NodeState state, Leader leader) =>
         leader.QuotaWaiver is { } waiver && state.Now < waiver.End && state.Space.Sizes?.Total < waiver.MaxBytes;
+
+    /// <summary>Returns for how long a leader still admits all commands; null if this node does not.</summary>
+    public static TimeSpan? GetAdmissionTime(NodeState state) =>
+        state.Role is Leader leader && IsWaived(state, leader) ? leader.QuotaWaiver!.End - state.Now : null;
 
     /// <summary>Returns the outcome of a command that frees no memory; null if it may be proposed.</summary>
     public static RequestOutcome? FindRefusal(NodeState state, string part) =>
@@ -58,10 +65,8 @@ internal static class StateQuota
 
         return new RequestOutcome.Rejected(RejectionCause.StateFull,
             $"the state is full at about {TextFormat.Bytes(sizes.Total)}, so only commands with FreesMemory are accepted; "
-            + "remove data with those, or with others after 'rxraft admit'");
+            + "remove data with such a command, or run 'rxraft admit' to accept all commands for a while");
     }
-
-    private static long GetMargin(StateSizes sizes) => Math.Max(1, sizes.Limit / 16);
 
     /// <summary>An active alarm keeps its text, because each new one is logged.</summary>
     private static Transition SetAlarm(NodeState state, AlarmKind kind, bool isActive, Func<string> describe) =>
@@ -70,11 +75,11 @@ internal static class StateQuota
         : state.RaiseAlarm(kind, describe());
 
     private static string DescribeNearlyFull(StateSizes sizes) =>
-        $"The state has reached three quarters of {TextFormat.Bytes(sizes.Limit)} (MaxStateBytes), at which commands are rejected. "
-        + "Remove data, or give the nodes more memory";
+        $"The state has reached three quarters of {TextFormat.Bytes(sizes.Limit)} (MaxStateBytes). Commands are still accepted, until "
+        + "it is full. Remove data, give the nodes more memory, or raise that limit";
 
     private static string DescribeFull(StateSizes sizes) =>
         $"The state has reached {TextFormat.Bytes(sizes.Limit)} (MaxStateBytes), so commands that need this node are rejected unless they "
-        + $"free memory. Remove data until it is below {TextFormat.Bytes(sizes.Limit - GetMargin(sizes))}, if necessary after "
-        + "'rxraft admit', or give the nodes more memory";
+        + $"free memory. Remove data until it is below {TextFormat.Bytes(sizes.Limit - GetMargin(sizes.Limit))}, if necessary after "
+        + "'rxraft admit'. Or give the nodes more memory, or raise that limit";
 }

@@ -18,7 +18,8 @@ internal static class Proposals
     public static Transition OnPropose(NodeState state, Seq<Proposal> proposals) => state.Role switch
     {
         Leader leader => AppendOrHold(state, leader, None, proposals),
-        Follower { LeaderId.Case: NodeId leader } when state.Space.LeaderShortage is (Shortage.Disk or Shortage.FullLog) and var shortage =>
+        Follower { LeaderId.Case: NodeId leader }
+            when state.Space.LeaderShortage is var shortage && SpaceShortage.StopsAllCommands(shortage) =>
             AnswerAll(state, None, proposals, SpaceShortage.CreateRejection(shortage, $"the leader {leader} or its quorum")),
         Follower { LeaderId.Case: NodeId leader } when state.Options.ForwardProposals =>
             ForwardOrAnswer(state, leader, Proposal.Unpack(proposals)),

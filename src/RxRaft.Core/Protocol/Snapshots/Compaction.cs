@@ -53,7 +53,7 @@ internal static class Compaction
     /// </remarks>
     public static bool MustEntriesWait(NodeState state) =>
         state.Compaction.SnapshotInProgress.IsSome && !state.HasAlarm(AlarmKind.SnapshotFailed)
-        && ReachesLimitAfter(state, state.Log.Base.Index)       // implied by the next line, which must add up thousands of entries
+        && ReachesLimitAfter(state, state.Log.Base.Index)       // a quick check first: the next line adds up thousands of entries
         && ReachesLimitAfter(state, state.Snapshot.LastIncluded.Index);
 
     /// <summary>Starts a snapshot that is due after a failure or a new feature level, and limits the duration of a running one.</summary>

@@ -82,7 +82,7 @@ internal static class NodeGauges
         FailureTolerance.Of(state).Map(tolerance => new Measurement<long>(getValue(tolerance))).ToSeq();
 
     private static IEnumerable<Measurement<long>> MeasureStateSizes(NodeState state) => (state.Space.Sizes?.Parts ?? [])
-        .Map(size => new Measurement<long>(size.Bytes, RaftMetrics.Tag("rxraft.part.name", ClientPermissions.GetName(size.Part))));
+        .Map(size => new Measurement<long>(size.Bytes, RaftMetrics.PartTag(size.Part)));
 
     private static IEnumerable<Measurement<long>> MeasureRole(NodeState state)
     {

@@ -21,7 +21,7 @@ internal static class QueryMetrics
 
         IEnumerable<Measurement<T>> Measure<T>(Func<QueryCounters, T> getValue) where T : struct =>
             getQueries().Select(query => new Measurement<T>(
-                getValue(query.Counters), RaftMetrics.Tag("rxraft.part.name", ClientPermissions.GetName(query.Part)),
+                getValue(query.Counters), RaftMetrics.PartTag(query.Part),
                 RaftMetrics.Tag("rxraft.query.name", query.Query is "" ? "(state)" : query.Query)));
     }
 }

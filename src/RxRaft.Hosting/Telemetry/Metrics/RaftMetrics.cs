@@ -71,7 +71,7 @@ internal sealed class RaftMetrics
 
         IEnumerable<Measurement<long>> MeasureFeeds() =>
             from feed in getState() is null || getFeeds is null ? [] : getFeeds()
-            select new Measurement<long>(feed.Subscribers, Tag("rxraft.part.name", ClientPermissions.GetName(feed.Part)));
+            select new Measurement<long>(feed.Subscribers, PartTag(feed.Part));
     }
 
     private static void AddConnectionMetrics(Meter meter, TcpTransport transport, Func<NodeState?> getState)
@@ -116,4 +116,6 @@ internal sealed class RaftMetrics
     }
 
     public static KeyValuePair<string, object?> Tag(string name, object value) => new(name, value);
+
+    public static KeyValuePair<string, object?> PartTag(string part) => Tag("rxraft.part.name", ClientPermissions.GetName(part));
 }

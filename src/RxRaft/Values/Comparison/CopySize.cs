@@ -25,7 +25,8 @@ internal readonly record struct CopySize(long Whole, long Sharing)
         char or short => sizeof(short),
         int or float or Enum => sizeof(int),
         decimal or Guid or DateTimeOffset => sizeof(decimal),
-        _ when shape.GetScalarDigest is null => value is not ValueType ? ObjectBytes : shape.GetItems is null ? 0 : FieldBytes,
+        _ when shape.GetScalarDigest is null =>
+            shape.OptionalBytes + (value is not ValueType ? ObjectBytes : shape.GetItems is null ? 0 : FieldBytes),
         IEnumerable<byte> bytes => ArrayBytes + Enumerable.Count(bytes),
         ValueType => FieldBytes,
         _ => ObjectBytes + sizeof(char) * (value.ToString()?.Length ?? 0L),        // such as a Uri

@@ -22,6 +22,8 @@ internal sealed class ValueShape
 {
     private static readonly ConcurrentDictionary<Type, ValueShape> Shapes = new();
 
+    private int optionalBytes = -1;
+
     /// <summary>Computes the digest of a value without parts; null for all others.</summary>
     public Func<object, ulong>? GetScalarDigest { get; private init; }
 
@@ -41,6 +43,11 @@ internal sealed class ValueShape
 
     /// <summary>Whether the value itself cannot be changed in place; its parts are assessed separately. False if unknown.</summary>
     public bool IsImmutable { get; private init; }
+
+    /// <summary>What its nullable structs and options take beyond one word each. They need that room also when they are empty.</summary>
+    public int OptionalBytes => optionalBytes >= 0 ? optionalBytes : optionalBytes = Members
+        .Where(member => IsOneOf(member.Type, typeof(Nullable<>), typeof(Option<>)))
+        .Sum(member => Math.Max(0, RuntimeHelpers.SizeOf(member.Type.TypeHandle) - sizeof(long)));
 
     public static ValueShape For(Type type) => Shapes.GetOrAdd(type, Create);
 

@@ -15,7 +15,7 @@ public sealed class AlertMetricsTests : JobScenario
     private const string Occurrences = "rxraft.jobs.occurrences";
 
     [Fact]
-    public void Group_has_no_failures_before_its_first_one()
+    public void Group_reports_0_before_its_first_failure()
     {
         var failure = new TaskCompletionSource();
         Fleet.Behave = _ => failure.Task.IsCompleted ? null : failure.Task;
@@ -83,7 +83,7 @@ public sealed class AlertMetricsTests : JobScenario
         Read();
         Assert.Equal([1, 0, 0], Scrape(node, "rxraft.reads"));
 
-        foreach (var other in Cluster.Nodes.Where(other => other != node)) Cluster.Crash(other);
+        Cluster.Network.IsolateNode(node);
         Read();
 
         Assert.Equal([1, 1, 0], Scrape(node, "rxraft.reads"));
