@@ -25,7 +25,7 @@ internal sealed class LargeDictionaries
 
     public bool CanBeShared => byItems.Count > 0 && !areItemsMutable;
 
-    /// <summary>Whether a dictionary with this label must be read into a <see cref="Collector{TKey, TValue}"/>.</summary>
+    /// <summary>Whether a dictionary with this label cannot be changed in place, so that a copy may share it.</summary>
     public static bool IsImmutable(CollectionLabel label) => label.Name is nameof(ImmutableDictionary) or nameof(ImmutableSortedDictionary);
 
     /// <summary>Adds a part of the state, if it is such a dictionary.</summary>

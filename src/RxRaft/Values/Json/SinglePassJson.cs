@@ -48,7 +48,9 @@ internal sealed class SinglePassJson : IJsonTypeInfoResolver
 
     private static T Read<T>(ReadOnlySequence<byte> bytes, JsonTypeInfo<T> contract, bool isSinglePass)
     {
+        // A converter that is called directly finds no contracts in options that have never been used.
         var options = contract.Options;
+        options.MakeReadOnly();
         var reader = new Utf8JsonReader(bytes, new JsonReaderOptions
         {
             AllowTrailingCommas = options.AllowTrailingCommas,

@@ -57,7 +57,9 @@ public sealed class SinglePassJsonTests
 
     private static void AssertOneRead<T>(T state)
     {
-        var (serializer, written, readBytes) = (SystemTextJsonSerializer<T>.ForState(), new ArrayBufferWriter<byte>(), 0L);
+        // As at a restart, this is the first read. With the default options, that of another test could come before it.
+        var serializer = SystemTextJsonSerializer<T>.ForState(new JsonSerializerOptions());
+        var (written, readBytes) = (new ArrayBufferWriter<byte>(), 0L);
         serializer.Serialize(state, written);
         using Stream file = new SnapshotStream(written.WrittenCount, (offset, length) =>
         {
