@@ -90,7 +90,8 @@ internal sealed class ThrottledWorker(IScheduler background, IScheduler timers) 
         lock (gate)
         {
             (isRunning, lastDuration) = (false, clock.Elapsed - start);
-            pauseEnd = clock.Elapsed + Durations.Max(MinPause, PauseFactor * lastDuration);
+            var pause = Durations.Max(MinPause, PauseFactor * lastDuration);
+            pauseEnd = Durations.Max(pauseEnd, clock.Elapsed + pause);
             ScheduleNext();
         }
     }

@@ -22,4 +22,22 @@ public sealed class ThrottledWorkerTests
 
         void Request() => worker.Enqueue(() => startedAt = scheduler.Clock / TimeSpan.TicksPerSecond, isUrgent);
     }
+
+    [Fact]
+    public void Pause_that_begins_during_a_run_delays_the_next_run()
+    {
+        using var worker = new ThrottledWorker(scheduler, scheduler);
+        var startedAt = -1L;
+
+        worker.Enqueue(PauseAndRequest, skipsPause: false);
+        scheduler.Start();
+
+        Assert.Equal(30, startedAt);
+
+        void PauseAndRequest()
+        {
+            worker.Pause(TimeSpan.FromSeconds(30));
+            worker.Enqueue(() => startedAt = scheduler.Clock / TimeSpan.TicksPerSecond, skipsPause: false);
+        }
+    }
 }
