@@ -19,8 +19,8 @@ internal static class CrashLoop
     /// <summary>Longer than the five minutes that Kubernetes waits at most before a restart.</summary>
     public static readonly TimeSpan MaxSpacing = TimeSpan.FromMinutes(6);
 
-    /// <summary>The second delay of Kubernetes, which doubles in the same way.</summary>
-    private static readonly TimeSpan FirstSpacing = TimeSpan.FromSeconds(20);
+    /// <summary>It begins with the second delay of Kubernetes, which doubles in the same way.</summary>
+    private static readonly Backoff Spacing = new(TimeSpan.FromSeconds(20), MaxSpacing);
 
     /// <summary>Returns the processes that have died in a row, with one more. A long run resets the count.</summary>
     /// <param name="runTime">From the start of the work to the expiry of its lease.</param>
@@ -32,7 +32,7 @@ internal static class CrashLoop
     {
         if (deaths < MinDeaths) return TimeSpan.Zero;
 
-        var spacing = Durations.Min(FirstSpacing * (1 << (deaths - MinDeaths)), MaxSpacing);
+        var spacing = Spacing.GetDelay(deaths - MinDeaths + 1);
         return Durations.Max(spacing - runTime, TimeSpan.Zero);
     }
 }

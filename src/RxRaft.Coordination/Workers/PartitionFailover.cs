@@ -6,7 +6,7 @@ namespace RxRaft.Hosting;
 /// <remarks>All that these rules remember belongs to one partition. A failure counts against no member, and moves nothing else.</remarks>
 internal static class PartitionFailover
 {
-    private static readonly TimeSpan FirstStay = TimeSpan.FromMinutes(1), LongestStay = TimeSpan.FromMinutes(15);
+    private static readonly Backoff Stay = new(TimeSpan.FromMinutes(1), TimeSpan.FromMinutes(15));
 
     /// <summary>A check that has passed for this long beside the work starts a new count. Separate outages must not add up.</summary>
     private static readonly TimeSpan HealthyRun = TimeSpan.FromMinutes(1);
@@ -59,7 +59,7 @@ internal static class PartitionFailover
     {
         var record = group.State.GetRecord(number);
         var fallback = record.Fallback == home ? null : record.Fallback;
-        var leavesAt = fallback is not null && record.LeavesAt is { } due ? Durations.Min(due, group.Now + FirstStay) : default(TimeSpan?);
+        var leavesAt = fallback is not null && record.LeavesAt is { } due ? Durations.Min(due, group.Now + Stay.Min) : default(TimeSpan?);
         group.Move(number, record with { Home = home, Order = order, Fallback = fallback, LeavesAt = leavesAt, Returns = 0 }, reason);
     }
 
@@ -146,7 +146,7 @@ internal static class PartitionFailover
     {
         if (!record.IsAtTarget) return;     // the report has crossed a move, and says nothing about the next owner
 
-        var stay = Durations.Min(FirstStay * (1 << Math.Min(record.Returns, 10)), LongestStay);
+        var stay = Stay.GetDelay(record.Returns + 1);
         group.SetRecord(number, record with
         {
             Failure = null,

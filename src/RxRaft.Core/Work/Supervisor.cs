@@ -148,12 +148,12 @@ internal sealed record FailureStreak(int Count, MonotonicTime Since, MonotonicTi
     /// <summary>Enough for work to fail in several processes. A shorter outage of a store needs no operator.</summary>
     private static readonly TimeSpan AlarmSpan = TimeSpan.FromSeconds(30);
 
-    private static readonly TimeSpan FirstBackoff = TimeSpan.FromSeconds(1), MaxBackoff = TimeSpan.FromSeconds(10);
+    private static readonly Backoff Restarts = new(Min: TimeSpan.FromSeconds(1), Max: TimeSpan.FromSeconds(10));
 
     public TimeSpan Backoff => GetBackoff(Count);
 
     /// <summary>Returns the time between the latest of so many failures and the next run.</summary>
-    public static TimeSpan GetBackoff(int count) => Durations.Min(FirstBackoff * (1 << Math.Clamp(count - 1, 0, 10)), MaxBackoff);
+    public static TimeSpan GetBackoff(int count) => Restarts.GetDelay(count);
 
     /// <param name="span">The time from the first of these failures to the latest.</param>
     public static bool NeedsAlarm(int count, TimeSpan span) => count >= FailuresToMove && span >= AlarmSpan;

@@ -25,8 +25,7 @@ public sealed record OutboxOptions
     public TimeSpan AlarmAge { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>Returns the backoff after this many failures in a row, from 1.</summary>
-    internal TimeSpan GetRetryDelay(int failures) =>
-        new((long)Math.Min(MaxRetryDelay.Ticks, RetryDelay.Ticks * Math.Pow(2, failures - 1)));
+    internal TimeSpan GetRetryDelay(int failures) => new Backoff(RetryDelay, MaxRetryDelay).GetDelay(failures);
 
     /// <summary>Returns a sentence for each option that is wrong.</summary>
     internal IEnumerable<string> FindProblems()

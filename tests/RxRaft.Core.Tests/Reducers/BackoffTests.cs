@@ -19,4 +19,8 @@ public sealed class BackoffTests
         Assert.InRange(shares.Min(), 0.5, 0.55);
         Assert.InRange(shares.Max(), 0.95, 1);
     }
+
+    [Fact]
+    public void Largest_times_and_counts_do_not_overflow() =>
+        Assert.Equal(TimeSpan.MaxValue, new Backoff(TimeSpan.MaxValue, TimeSpan.MaxValue).GetDelay(int.MaxValue));
 }

@@ -53,7 +53,7 @@ internal sealed record JobDefinition(
     public bool HasScheduleOf(JobDefinition other) => (Cron, TimeZone) == (other.Cron, other.TimeZone);
 
     /// <summary>Returns the time between the latest of so many failed attempts and the next one.</summary>
-    public TimeSpan GetBackoff(int failures) => new((long)Math.Min(MinBackoff.Ticks * Math.Pow(2, failures - 1), MaxBackoff.Ticks));
+    public TimeSpan GetBackoff(int failures) => new Backoff(MinBackoff, MaxBackoff).GetDelay(failures);
 
     /// <returns>What to do; null if it is valid.</returns>
     public string? FindProblem() =>

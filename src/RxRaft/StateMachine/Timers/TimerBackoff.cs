@@ -4,8 +4,7 @@ namespace RxRaft;
 /// <remarks>A timer is recognized by its time and by the bytes of its command. Any other timer starts without a backoff.</remarks>
 internal sealed class TimerBackoff
 {
-    private static readonly TimeSpan FirstBackoff = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan MaxBackoff = TimeSpan.FromSeconds(10);
+    private static readonly Backoff Retries = new(TimeSpan.FromMilliseconds(10), TimeSpan.FromSeconds(10));
 
     /// <summary>Many items may have the same deadline and command. But a command that only counts its calls would never end.</summary>
     private static readonly TimeSpan MaxRepetition = TimeSpan.FromMinutes(1);
@@ -48,8 +47,8 @@ internal sealed class TimerBackoff
     {
         // The first text stays, because each new one would be logged as an alarm.
         Problem ??= cause;
-        RetryAt = now + TimeSpan.FromTicks(Math.Min(MaxBackoff.Ticks, FirstBackoff.Ticks << Math.Min(failures, 20)));
         failures++;
+        RetryAt = now + Retries.GetDelay(failures);
         hasCompared = false;
     }
 
