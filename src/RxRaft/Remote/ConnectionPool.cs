@@ -43,6 +43,7 @@ internal sealed class ConnectionPool : IAsyncDisposable
 
         Route = new(Connection: null, Term: 0, Leader: 0, Loop.Time, replaced.Token);
         routing = new(Loop, new(ProbeInterval: options.SilenceTimeout / 2), () => new RouteInput.Tick(), Execute);
+        routing.States.Select(route => route.HasConfirmedLeader).DistinctUntilChanged().Subscribe(SetSpare);
 
         routing.States.Skip(1).Subscribe(Observers.OnRouteChanged);     // the first state has no addresses
         var start = new RouteInput.Start(options.Addresses.ToArray().AsSeq());
@@ -102,9 +103,18 @@ internal sealed class ConnectionPool : IAsyncDisposable
         }
     }
 
-    private void AddLink(long id, string address) => links[id] = new(
-        options, Loop, address, dialed => OutboundHandshake.Begin(dialed, hello, tls),
-        condition => routing.Step(new RouteInput.LinkChanged(id, condition)), () => State.GetUrgency(id));
+    private void AddLink(long id, string address)
+    {
+        links[id] = new(
+            options, Loop, address, dialed => OutboundHandshake.Begin(dialed, hello, tls),
+            condition => routing.Step(new RouteInput.LinkChanged(id, condition)), () => State.GetUrgency(id));
+        links[id].SetSpare(State.HasConfirmedLeader);
+    }
+
+    private void SetSpare(bool isSpare)
+    {
+        foreach (var link in links.Values) link.SetSpare(isSpare);
+    }
 
     private void RemoveLink(long id)
     {

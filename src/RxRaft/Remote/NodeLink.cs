@@ -47,6 +47,9 @@ internal sealed class NodeLink : IDisposable
         return hello;
     }
 
+    /// <summary>Dials less often while the client needs no further node.</summary>
+    public void SetSpare(bool isSpare) => dialer.Step(new DialInput.SetSpare(isSpare));
+
     /// <inheritdoc cref="RouteEffect.Reconnect"/>
     public void Reconnect()
     {

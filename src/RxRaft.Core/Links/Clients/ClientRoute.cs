@@ -70,6 +70,9 @@ internal sealed record ClientRoute(TimeSpan ProbeInterval) : IReducer<ClientRout
     /// <summary>Whether the first attempt at some address has not ended.</summary>
     public bool IsConnecting => Links.Exists(link => link is { Condition: Connecting, Origin: not LinkOrigin.Probe });
 
+    /// <summary>Whether the client has reached the leader, and also a follower that would report its loss.</summary>
+    public bool HasConfirmedLeader => Best.Case is OpenLink(_, var leader) && IsConfirmedLeader(leader);
+
     /// <summary>Says why some addresses are not connected; empty if all are.</summary>
     public string Problems =>
         string.Join("; ", DescribeLinks().Choose(link => link.Problem.Map(problem => $"{link.Address}: {problem}")));
@@ -106,7 +109,7 @@ internal sealed record ClientRoute(TimeSpan ProbeInterval) : IReducer<ClientRout
     /// <summary>Of equal nodes, the current one stays.</summary>
     public Option<OpenLink> FindBest(Seq<OpenLink> candidates) => candidates.FindBest(link => (link.Status.Rank, IsBest(link.Id)));
 
-    /// <summary>Links may be idle only while the client has reached the leader, and also a follower that would report its loss.</summary>
+    /// <summary>Links may be idle only while the client <see cref="HasConfirmedLeader"/>.</summary>
     /// <remarks>A node that has not reported the current term may be a former leader that has failed.</remarks>
     public LinkUrgency GetUrgency(long link) =>
         Best.Case is not OpenLink(_, var leader) || !IsConfirmedLeader(leader) ? LinkUrgency.Urgent

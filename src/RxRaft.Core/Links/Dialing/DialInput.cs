@@ -20,6 +20,9 @@ internal abstract record DialInput
     /// <summary>The other process is known to be running.</summary>
     public sealed record RetryNow : DialInput;
 
+    /// <inheritdoc cref="RedialPace.IsSpare"/>
+    public sealed record SetSpare(bool IsSpare) : DialInput;
+
     /// <summary>The host has these addresses, at least one.</summary>
     public sealed record SetAddresses(Seq<HostAddress> Addresses) : DialInput;
 

@@ -55,6 +55,7 @@ internal sealed record Dialing(AddressRotation Addresses, RedialPace Pace) : IRe
         },
         DialInput.Stop => Stop(),
         DialInput.RetryNow => RetryNow(),
+        DialInput.SetSpare(var isSpare) => this with { Pace = Pace with { IsSpare = isSpare } },
         DialInput.SetAddresses(var all) => Addresses.Has(all) ? this : RetryNow() with { Addresses = Addresses.Replace(all) },
         DialInput.SkipAddress => this with { Addresses = Addresses.Skip(Addresses.LastConnected) },
         DialInput.Answered(var answer) => OnAnswer(answer, now),

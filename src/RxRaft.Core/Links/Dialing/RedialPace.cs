@@ -5,14 +5,23 @@ internal sealed record RedialPace(DialOptions Options, Randomness Random)
 {
     private const int MaxImmediateRetries = 2;
 
+    /// <summary>How much longer each backoff is while <see cref="IsSpare"/>.</summary>
+    private const int SpareFactor = 4;
+
     /// <summary>Only keeps the arithmetic in range: handshakes time out long before.</summary>
     private const int MaxCountedHandshakes = 5;
 
     /// <summary>Whether any attempt has succeeded so far.</summary>
     public bool HasConnected { get; private init; }
 
-    /// <summary>The earliest time for an attempt while no handshake runs.</summary>
+    /// <summary>Whether nothing waits for the connection. A node that starts would otherwise get handshakes from all its clients.</summary>
+    public bool IsSpare { get; init; }
+
+    /// <summary>The earliest time for an attempt while no handshake runs, without the extra wait of <see cref="IsSpare"/>.</summary>
     public MonotonicTime NextAttempt { get; private init; }
+
+    /// <summary>The backoff that ends at <see cref="NextAttempt"/>; zero if there is none.</summary>
+    private TimeSpan Delay { get; init; }
 
     /// <summary>None if the running handshakes have begun before the latest sign of the other process.</summary>
     private Option<MonotonicTime> LastHandshakeStart { get; init; }
@@ -29,13 +38,15 @@ internal sealed record RedialPace(DialOptions Options, Randomness Random)
     /// <summary>Returns when the next attempt may start, beside so many handshakes.</summary>
     public MonotonicTime GetNextAttempt(int runningHandshakes)
     {
-        if (runningHandshakes == 0 || LastHandshakeStart.Case is not MonotonicTime start) return NextAttempt;
+        var earliest = IsSpare ? NextAttempt + (SpareFactor - 1) * Delay : NextAttempt;
+        if (runningHandshakes == 0 || LastHandshakeStart.Case is not MonotonicTime start) return earliest;
 
         var factor = Math.Pow(4, Math.Min(runningHandshakes, MaxCountedHandshakes) - 1);
-        return MonotonicTime.Max(NextAttempt, start + factor * Options.HandshakeSpacing);
+        return MonotonicTime.Max(earliest, start + factor * Options.HandshakeSpacing);
     }
 
-    public RedialPace OnAttemptStarted(MonotonicTime now) => this with { NextAttempt = now + Options.ProbeInterval.IfNone(TimeSpan.Zero) };
+    public RedialPace OnAttemptStarted(MonotonicTime now) =>
+        this with { NextAttempt = now + Options.ProbeInterval.IfNone(TimeSpan.Zero), Delay = TimeSpan.Zero };
 
     /// <remarks>
     /// Unlike a lost request to connect, a handshake costs the other side processor time. If it is slower than these attempts, it would
@@ -66,10 +77,11 @@ internal sealed record RedialPace(DialOptions Options, Randomness Random)
         };
         return now < NextImmediateRedial
             ? ended.BackOff(now) with { ImmediateRetriesLeft = 0 }
-            : ended with { NextAttempt = now, ImmediateRetriesLeft = MaxImmediateRetries };
+            : ended with { NextAttempt = now, Delay = TimeSpan.Zero, ImmediateRetriesLeft = MaxImmediateRetries };
     }
 
-    public RedialPace RetryNow() => this with { Failures = 0, NextAttempt = MonotonicTime.Zero, LastHandshakeStart = None };
+    public RedialPace RetryNow() =>
+        this with { Failures = 0, NextAttempt = MonotonicTime.Zero, Delay = TimeSpan.Zero, LastHandshakeStart = None };
 
     private RedialPace OnPeerFailure(ConnectError error, MonotonicTime now) => error switch
     {
@@ -89,6 +101,6 @@ internal sealed record RedialPace(DialOptions Options, Randomness Random)
     private RedialPace BackOff(MonotonicTime now)
     {
         var (delay, random) = Options.Backoff.Draw(Failures + 1, Random);
-        return this with { Failures = Failures + 1, NextAttempt = now + delay, Random = random };
+        return this with { Failures = Failures + 1, NextAttempt = now + delay, Delay = delay, Random = random };
     }
 }

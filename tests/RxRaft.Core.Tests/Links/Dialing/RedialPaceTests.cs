@@ -28,6 +28,24 @@ public sealed class RedialPaceTests
     }
 
     [Fact]
+    public void Spare_connection_backs_off_four_times_as_long_until_it_is_needed()
+    {
+        var spare = Fail(Client with { IsSpare = true }, Refused);
+        var needed = spare with { IsSpare = false };
+
+        Assert.InRange(spare.GetNextAttempt(runningHandshakes: 0).SinceStart, Ms(200), Ms(400));
+        Assert.InRange(needed.GetNextAttempt(runningHandshakes: 0).SinceStart, Ms(50), Ms(100));
+    }
+
+    [Fact]
+    public void Spare_connection_is_redialled_at_once_although_another_IP_address_has_failed()
+    {
+        var connected = Fail(Client with { IsSpare = true }, Refused).OnConnected();
+
+        Assert.Equal(Time(9), connected.OnConnectionEnded(Ms(9), Time(9)).GetNextAttempt(runningHandshakes: 0));
+    }
+
+    [Fact]
     public void Dying_process_is_tried_twice_more_at_once_and_then_probed()
     {
         var twice = Fail(Fail(Peer.OnConnected().OnConnectionEnded(Ms(1), Now), Closed), Closed);

@@ -136,6 +136,25 @@ public sealed class ClientRoutingTests
     });
 
     [Fact]
+    public void Client_dials_a_stopped_follower_rarely_until_it_loses_the_leader() => Script.Play(world =>
+    {
+        var (client, nodes) = ScriptedNode.StartGroup(world);
+        var (leader, follower) = (nodes[0], nodes[2]);
+        follower.Process.Crash();
+        world.Run(6_000);
+        var before = CountAttempts();
+        world.Run(12_000);
+        world.CheckRange(CountAttempts() - before, 2, 7, "A client with a leader dials every 2 to 4 s");
+
+        before = CountAttempts();
+        world.Await(() => CountAttempts() > before, 4_100, "It keeps dialing");
+        leader.Process.Crash();
+        world.Await(() => CountAttempts() > before + 1, 1_100, "Without the leader, it dials within a second");
+
+        int CountAttempts() => client.Attempts.Count(attempt => attempt.Target.Equals(follower.Address));
+    });
+
+    [Fact]
     public void Rejected_client_keeps_dialing_but_subscriptions_fail_if_no_node_serves() => Script.Play(world =>
     {
         _ = new ScriptedNode(world, 2) { Rejection = Cause.ClientNotServed };
