@@ -1,4 +1,3 @@
-using System.Linq;
 using System.Net;
 using System.Net.Sockets;
 using System.Reactive.Linq;
@@ -43,9 +42,6 @@ public sealed class Relay : IDisposable
 
     /// <summary>The delay of each write towards the client.</summary>
     public TimeSpan ReturnDelay { get; set; }
-
-    /// <summary>Limits the first connection only, so that a new one would be faster.</summary>
-    public int BytesPerWrite { get; set; } = 64 << 10;
 
     /// <summary>The speed of each connection in each direction; 0 for no limit.</summary>
     public int BytesPerSecond { get; set; }
@@ -113,14 +109,11 @@ public sealed class Relay : IDisposable
             while (await from.GetStream().ReadAsync(buffer, cancellationToken) is > 0 and var count)
             {
                 if (to == near) Interlocked.Add(ref returnedBytes, count);
-                foreach (var part in buffer[..count].Chunk(number == 1 ? BytesPerWrite : count))
-                {
-                    if ((to == far ? Delay : ReturnDelay) is { Ticks: > 0 } delay) await Observable.Timer(delay);
-                    if (BytesPerSecond > 0 && part.Length > BytesPerSecond / 1_000)
-                        await Observable.Timer(TimeSpan.FromSeconds((double)part.Length / BytesPerSecond));
-                    if (!await IsBrokenAsync() || (to == near ? KeepsReturnPath : KeepsForwardPath))
-                        await to.GetStream().WriteAsync(part, cancellationToken);
-                }
+                if ((to == far ? Delay : ReturnDelay) is { Ticks: > 0 } delay) await Observable.Timer(delay);
+                if (BytesPerSecond > 0 && count > BytesPerSecond / 1_000)
+                    await Observable.Timer(TimeSpan.FromSeconds((double)count / BytesPerSecond));
+                if (!await IsBrokenAsync() || (to == near ? KeepsReturnPath : KeepsForwardPath))
+                    await to.GetStream().WriteAsync(buffer.AsMemory(0, count), cancellationToken);
             }
 
             if (await IsBrokenAsync()) await new TaskCompletionSource().Task.WaitAsync(cancellationToken);

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Collections.Generic;
-using System.Linq;
 using System.Net;
 using System.Threading.Tasks;
 using static RxRaft.Client.ServingCluster;
@@ -72,44 +71,5 @@ public sealed class NetworkTests
         await client.ProposeAsync(new Put("x", value));
 
         Assert.Equal(value, await client.ReadAsync(Get, "x"));
-    }
-
-    [Fact]
-    [Trait(Category.Name, Category.Slow)]
-    public async Task Command_that_needs_longer_than_the_election_timeout_between_the_nodes_causes_no_election()
-    {
-        var relays = new List<Relay>();
-        await using var cluster = new ServingCluster(3)
-        {
-            ConfigureNode = settings => settings.WithElectionTimeout(TimeSpan.FromMilliseconds(400)),
-            ConfigureTransport = options => options with
-            {
-                Peers = options.Peers.ToDictionary(peer => peer.Key, peer => peer.Key == options.NodeId ? peer.Value : Slow(peer.Value)),
-            },
-        }.StartAll();
-        try
-        {
-            // A busy machine may cause an election too, but not in each attempt.
-            var hasKeptLeader = false;
-            for (var attempt = 0; attempt < 5 && !hasKeptLeader; attempt++)
-            {
-                var leader = (RaftNode<StringMap, Testing.KeyValueCommand, Option<string>>)cluster[await cluster.WaitForLeader()];
-                var term = leader.State.CurrentTerm;
-                await leader.ProposeAsync(new Put("x", new('x', 800_000))).WaitAsync(MaxWait);
-                hasKeptLeader = leader.State.CurrentTerm == term;
-            }
-
-            Assert.True(hasKeptLeader);
-        }
-        finally
-        {
-            foreach (var relay in relays) relay.Dispose();
-        }
-
-        EndPoint Slow(EndPoint target)
-        {
-            relays.Add(new((IPEndPoint)target) { BytesPerSecond = 800_000 });
-            return relays[^1].Address;
-        }
     }
 }

@@ -242,7 +242,9 @@ public abstract class SocketContract : IDisposable
     /// <summary>Waits until the loop has run the work that is due within a round trip.</summary>
     private protected void WaitForLoop() => WaitFor<bool>(done => Loop.Schedule(TimeSpan.FromMilliseconds(2), () => done(true)));
 
-    private protected (ISocket Dialed, ISocket Accepted) Connect()
+    private protected (ISocket Dialed, ISocket Accepted) Connect() => usesTls ? AddTls(ConnectPlain()) : ConnectPlain();
+
+    private protected (ISocket Dialed, ISocket Accepted) ConnectPlain()
     {
         var (listener, isConnected) = (Listen(), false);
         var dialed = Own(Network.Connect(listener.LocalEndPoint, Loop, () => isConnected = true, failures.Enqueue));
@@ -250,11 +252,14 @@ public abstract class SocketContract : IDisposable
         WaitUntil(() => isConnected);
         (dialed as TcpSocket)?.Socket.SendBufferSize = 128 << 10;       // or it grows to megabytes
         (accepted as TcpSocket)?.Socket.ReceiveBufferSize = 128 << 10;
-        if (!usesTls) return (dialed, accepted);
+        return (dialed, accepted);
+    }
 
+    private protected (ISocket Dialed, ISocket Accepted) AddTls((ISocket Dialed, ISocket Accepted) plain)
+    {
         ISocket? client = null, server = null;
-        StartTls(S1).Connect(dialed, S2, Loop, secured => client = Own(secured), failures.Enqueue);
-        StartTls(S2).Accept(accepted, Loop, secured => server = Own(secured), failures.Enqueue);
+        StartTls(S1).Connect(plain.Dialed, S2, Loop, secured => client = Own(secured), failures.Enqueue);
+        StartTls(S2).Accept(plain.Accepted, Loop, secured => server = Own(secured), failures.Enqueue);
         WaitUntil(() => client is not null && server is not null);
         return (client!, server!);
     }

@@ -27,6 +27,20 @@ public abstract class TlsContract(bool isSimulated) : SocketContract(isSimulated
 }
 
 [Trait(Category.Name, Category.Slow)]
-public sealed class RealTlsContractTests() : TlsContract(isSimulated: false);
+public sealed class RealTlsContractTests() : TlsContract(isSimulated: false)
+{
+    /// <summary>A connection is kept while this number grows. On a slow link, one record can take longer than any timeout.</summary>
+    [Fact]
+    public void Bytes_of_an_incomplete_record_count_as_received()
+    {
+        var plain = ConnectPlain();
+        var (_, receiver) = AddTls(plain);
+        byte[] headerOf256Bytes = [0x17, 0x03, 0x03, 0x01, 0x00];
+
+        plain.Dialed.Write([.. headerOf256Bytes, .. new byte[100]]);
+
+        WaitUntil(() => receiver.Read(new byte[1]) == 0 && receiver.BytesReceived == plain.Dialed.BytesSent);
+    }
+}
 
 public sealed class SimulatedTlsContractTests() : TlsContract(isSimulated: true);

@@ -95,29 +95,6 @@ public sealed class KeepAliveTests
     }
 
     [Fact]
-    public async Task Connection_is_kept_while_one_TLS_record_arrives_slowly()
-    {
-        // A busy machine can stop the relay for so long that the connection is rightly replaced. Without the rule, that happens each time.
-        var isKept = false;
-        for (var attempt = 0; attempt < 5 && !isKept; attempt++) isKept = await SendSlowlyAsync();
-
-        Assert.True(isKept);
-
-        static async Task<bool> SendSlowlyAsync()
-        {
-            await using var link = await Link.Connect(useTls: true);
-            (link.Relay.BytesPerWrite, link.Relay.Delay) = (200, TimeSpan.FromMilliseconds(20));
-            var large = new RaftMessage.Forward(new(1), Seq1(new Proposal(new Payload.Command(new(new(1), 1), 1, new byte[16_000]))));
-
-            link.Sender.Send(S2, large);
-
-            var arrival = link.Receiver.WaitForMessage(large);
-            await WaitUntil(() => arrival.IsCompleted || link.Disconnections is not []);
-            return arrival.IsCompletedSuccessfully && link.Disconnections is [];
-        }
-    }
-
-    [Fact]
     public async Task Connection_is_kept_when_the_latency_of_the_network_rises()
     {
         await using var link = await Link.Connect();

@@ -23,6 +23,23 @@ public sealed class WholeClusterTests
     });
 
     [Fact]
+    public void Command_that_needs_longer_than_the_election_timeout_between_the_nodes_causes_no_election() => Script.Play(world =>
+    {
+        const int BytesPerMs = 20, TransferMs = 5 * (int)Cluster.ElectionTimeout;
+        var cluster = new Cluster(world, 3).Start();
+        var leader = cluster.Leader;
+        var term = leader.Node.State.CurrentTerm;
+        foreach (var follower in cluster.Servers.Except([leader])) leader.PathTo(follower).BytesPerSecond = 1_000 * BytesPerMs;
+
+        _ = new CounterClient(world, 20, [leader.Number]).Propose(BytesPerMs * TransferMs);
+
+        world.Run(TransferMs - 100);
+        world.Check(cluster.Order.Count == 0, "The command is still on its way");
+        world.Await(() => cluster.Order.Count == 1, 2 * TransferMs, "A long command is applied");
+        world.Check(cluster.Servers.All(server => server.Node.State.CurrentTerm == term), "A long command causes no election");
+    });
+
+    [Fact]
     public void Transports_and_clients_follow_changes_of_the_members() => Script.Play(world =>
     {
         world.UsesTls = world.Plan.PrefersTls;
