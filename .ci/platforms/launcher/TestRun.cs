@@ -43,7 +43,8 @@ internal sealed class TestRun(Assembly assembly)
 
     private List<ITestCase> Discover(string pattern)
     {
-        string[] omitted = Environment.GetEnvironmentVariable("RXRAFT_TESTS") == "all" ? ["Redis"] : ["Redis", "Slow"];
+        string[] needingServers = ["Redis", "Postgres"];
+        string[] omitted = Environment.GetEnvironmentVariable("RXRAFT_TESTS") == "all" ? needingServers : [.. needingServers, "Slow"];
         framework.GetDiscoverer(Reflector.Wrap(assembly)).Find(includeSourceInformation: false, this, this);
         return messages.GetConsumingEnumerable()
             .TakeWhile(message => message is not IDiscoveryCompleteMessage)
