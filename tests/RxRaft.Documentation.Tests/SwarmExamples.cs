@@ -38,12 +38,25 @@ public sealed class SwarmExamples(ITestOutputHelper output)
         var failure = Assert.Throws<SwarmFailedException>(() =>
             Swarm.Run([1, 2, 3], swarm => Configure(swarm, new(600) { ChecksTokens = false })));
 
-        AssertGuideShows(failure.Message);
+        AssertGuideHasSameForm(failure.Message, """
+            Seed \d breaks "no order has two invoices". \d+ of its \d+ faults (is|are) enough:
+            ( +[\d.]+ s  .+
+            )+ +[\d.]+ s  "no order has two invoices" is broken
+            """);
     }
 
     [Fact]
     [Trait("Category", "Slow")]
-    public void Guide_shows_the_report_of_its_example() => AssertGuideShows($"{Swarm.Run([1, 2, 3], swarm => Configure(swarm, new(600)))}");
+    public void Guide_shows_the_report_of_its_example()
+    {
+        var report = Swarm.Run([1, 2, 3], swarm => Configure(swarm, new(600)));
+
+        AssertGuideHasSameForm($"{report}", """
+            3 seeds, [\d.]+ min of virtual time, \d+ faults
+              group:invoicers: \d+ runs, \d+ completed, \d+ failed, \d+ waits; hit by .*pause \(\d+\).*
+              "an old token is refused" in \d seeds?
+            """);
+    }
 
     [Fact]
     public void Invoices_continue_after_an_outage_of_the_database()
@@ -84,9 +97,12 @@ public sealed class SwarmExamples(ITestOutputHelper output)
         Assert.Equal(Enumerable.Range(1, 7).Select(day => (day, 3)), reports.Select(date => (date.Day, date.Hour)));
     }
 
-    private static void AssertGuideShows(string text) => Assert.True(
-        Page.All.Single(page => page.Path == "src/docs/guides/swarm.md").Text.Contains(text, StringComparison.Ordinal),
-        $"The guide should show:\n{text}");
+    /// <remarks>The numbers of a random run shift with each change of the product.</remarks>
+    private static void AssertGuideHasSameForm(string text, string pattern)
+    {
+        Assert.Matches(pattern, text.ReplaceLineEndings("\n"));
+        Assert.Matches(pattern, Page.All.Single(page => page.Path == "src/docs/guides/swarm.md").Text);
+    }
 
     private void Configure(Swarm swarm, Database database) => swarm
         .WithNodes(services => services.AddRaft(section).AddWorkers())

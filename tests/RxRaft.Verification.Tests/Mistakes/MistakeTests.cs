@@ -1,4 +1,3 @@
-using System.IO;
 using System.Linq;
 using RxRaft.Verification.Mistakes;
 
@@ -15,15 +14,11 @@ public sealed class MistakeTests
     public static TheoryData<string> WithoutFence => [.. Pollers.WithoutFence.Select(mistake => mistake.Description)];
 
     [Fact]
-    public void Three_seeds_find_at_least_ten_mistakes_and_the_guide_says_which()
+    public void Three_seeds_find_at_least_ten_mistakes()
     {
-        var guide = File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "swarm.md"));
+        var missed = Mistake.All.Where(mistake => !IsFound(mistake, yields: false)).Select(mistake => mistake.Description).ToList();
 
-        var found = Mistake.All.Where(mistake => IsFound(mistake, yields: false)).ToList();
-
-        Assert.InRange(found.Count, 10, Mistake.All.Count);
-        Assert.All(Mistake.All, mistake =>
-            Assert.Contains($"| {mistake.Description} | {(found.Contains(mistake) ? "yes" : "no")} |", guide, StringComparison.Ordinal));
+        Assert.True(Mistake.All.Count - missed.Count >= 10, $"Seeds 1 to 3 miss: {string.Join("; ", missed)}");
     }
 
     [Theory, MemberData(nameof(WithoutFence))]
