@@ -183,4 +183,22 @@ public sealed class ComposingExamples : ReactiveTest, IDisposable
 
         Assert.Equal(70, left);
     }
+
+    [Fact]
+    public void Readme_shows_a_transfer_that_outlasts_its_leader()
+    {
+        // example
+        var options = SimulatedClusterOptions.Create(nodes: 3, seed: 42).WithStateMachine(new Ledger());
+        using var cluster = new SimulatedCluster(options, new TestScheduler()).Start();
+        cluster.RunFor(TimeSpan.FromSeconds(5));
+        var leader = cluster.Leader.Single();
+        var ledger = cluster.GetNode<Accounts>(cluster.Nodes.First(node => node != leader));
+
+        var transfer = ledger.ProposeAsync(new Transfer("ada", "bob", 30));
+        cluster.Crash(leader);                                                  // before the command has arrived
+
+        Assert.Equal(70, cluster.Await(transfer));
+        Assert.Equal(30, cluster.Await(ledger.ReadAsync(Ledger.Balance, "bob")));
+        // end
+    }
 }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Net.ServerSentEvents;
+using Examples.Composing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
@@ -38,7 +39,7 @@ public sealed class HostingExamples
         var builder = CreateBuilder();
 
         // example
-        builder.Services.AddRaft(builder.Configuration.GetSection("Raft"), new Bank())
+        builder.Services.AddRaft(builder.Configuration.GetSection("Raft"), new Ledger())
             .AddLeaderService<Payday>();                                        // runs on the leader only
         builder.Services.AddHealthChecks().AddRaft();
         // end
@@ -46,7 +47,7 @@ public sealed class HostingExamples
         builder.Services.AddSingleton(balance);
         using var host = builder.Build();
         await host.StartAsync();
-        Assert.Equal(100, await balance.Task.WaitAsync(Limit));
+        Assert.Equal(70, await balance.Task.WaitAsync(Limit));
         await host.StopAsync();
     }
 
@@ -219,10 +220,9 @@ public sealed class HostingExamples
         }
     }
 
-    private sealed class Payday(RaftNode<ImmutableDictionary<string, long>, Deposit, long> node,
-        TaskCompletionSource<long> balance) : BackgroundService
+    private sealed class Payday(IRaftClient<Accounts> ledger, TaskCompletionSource<long> balance) : BackgroundService
     {
         protected override async Task ExecuteAsync(CancellationToken stoppingToken) =>
-            balance.TrySetResult(await node.ProposeAsync(new Deposit("ada", 100), stoppingToken));
+            balance.TrySetResult(await ledger.ProposeAsync(new Transfer("ada", "bob", 30), stoppingToken));
     }
 }

@@ -57,9 +57,7 @@ public sealed class PartExamples
     [Fact]
     public async Task All_parts_work_on_one_node_in_memory()
     {
-        // example
         builder.Services.AddRaft(builder.Configuration.GetSection("Raft")).AddLocks().AddWorkers().AddSettings();
-        // end
         builder.Services.UseInMemoryRaft();
         using var host = builder.Build();
         await host.StartAsync();

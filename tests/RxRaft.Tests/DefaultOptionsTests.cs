@@ -4,7 +4,7 @@ using Microsoft.Reactive.Testing;
 
 namespace RxRaft.Tests;
 
-/// <summary>Nodes with only the options that the README sets, in virtual time.</summary>
+/// <summary>Nodes with only the options that are required, in virtual time.</summary>
 public sealed class DefaultOptionsTests
 {
     private readonly TestScheduler scheduler = new();

@@ -6,10 +6,10 @@ using RxRaft.Benchmarks.Deployed;
 
 namespace RxRaft.Benchmarks;
 
-/// <summary>Measures all that is published, and writes it to the benchmark page and the README.</summary>
+/// <summary>Measures all that is published, and writes it to the benchmark page.</summary>
 internal static class PublishedFigures
 {
-    private const string Folder = "src/docs/internals", Page = $"{Folder}/benchmarks.md", FrontPage = "README.md";
+    private const string Folder = "src/docs/internals", Page = $"{Folder}/benchmarks.md";
 
     /// <summary>Each is printed by the benchmark with its name, except that <c>growth</c> prints three.</summary>
     private static readonly string[] Sections =
@@ -21,7 +21,7 @@ internal static class PublishedFigures
     private static readonly Cli.Option<bool> DeployedOption =
         CommandOptions.CreateFlag("--only-deployed", "Measure and write only the section 'As deployed'.");
 
-    public static Cli.Command CreateCommand() => new Cli.Command("all", "Measures all published figures, and writes the pages.")
+    public static Cli.Command CreateCommand() => new Cli.Command("all", "Measures all published figures, and writes the page.")
     {
         RepsOption, DeployedOption, DeployedCost.BaselineOption,
     }.RunsAsync(async input =>
@@ -39,7 +39,6 @@ internal static class PublishedFigures
     {
         Markdown.ReplaceSection(Page, "deployed", $"{deployed.Table}\n\n{setup}");
         Markdown.ReplaceSection(Page, "subscribers", deployed.SubscriberTable);
-        Markdown.ReplaceSection(FrontPage, "deployed", deployed.Summary);
         File.WriteAllText($"{Folder}/latency.svg", deployed.LatencyPlot);
         File.WriteAllText($"{Folder}/size.svg", deployed.SizePlot);
     }
@@ -60,7 +59,6 @@ internal static class PublishedFigures
             var text = await ServiceProcess.Create(arguments).RunAsync();
             Console.WriteLine($"\n{text}");
             Markdown.ReplaceSection(Page, name, text);
-            if (name == "service") Markdown.ReplaceSection(FrontPage, name, text);
         }
 
         Markdown.ReplaceSection(Page, "setup", setup);

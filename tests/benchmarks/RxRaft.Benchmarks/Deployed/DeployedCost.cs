@@ -37,9 +37,6 @@ internal sealed class DeployedCost
 
     private readonly List<(string System, CostSample Sample)> samples = [];
 
-    /// <summary>The rows for the README.</summary>
-    public string Summary => FormatTable([Idle, Slow, Fast, Latency, Start, Memory], [Ours, Native, Etcd]);
-
     public string Table => FormatTable(Rows, Systems)
         + $"\n\nPublished with ReadyToRun, as the template is, the start needs {Format(ReadyToRun, Start)} ms. "
         + $"Three empty hosts need {Format(Host, Start)} ms,\nand each has {Format(Host, Memory with { Load = "start" })} MiB "

@@ -14,7 +14,7 @@ internal sealed record Deposit(string Account, long Amount)
     public static Deposit Draw() => new(DrawAccount(), 1);
 }
 
-/// <summary>The state machine of the README.</summary>
+/// <summary>The state machine of the guides' examples.</summary>
 internal sealed class Bank : JsonStateMachine<ImmutableDictionary<string, long>, Deposit, long>
 {
     public override ImmutableDictionary<string, long> InitialState => ImmutableDictionary<string, long>.Empty;

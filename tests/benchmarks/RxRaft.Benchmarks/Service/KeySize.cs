@@ -5,7 +5,7 @@ using static RxRaft.Benchmarks.CommandOptions;
 
 namespace RxRaft.Benchmarks;
 
-/// <summary>Measures the bytes of an idempotency key and its result: how much a node of the README's bank grows with each.</summary>
+/// <summary>Measures the bytes of an idempotency key and its result: how much a node of the example bank grows with each.</summary>
 internal static class KeySize
 {
     /// <summary>Enough to fill the window of the feed and all buffers, which would otherwise grow together with the keys.</summary>

@@ -10,7 +10,7 @@ using static RxRaft.Benchmarks.CommandOptions;
 
 namespace RxRaft.Benchmarks;
 
-/// <summary>Measures the README's bank with a token and default settings, beside other libraries that do the same work.</summary>
+/// <summary>Measures the example bank with a token and default settings, beside other libraries that do the same work.</summary>
 /// <remarks>Each turn of a side is a new process. Its lines have a name, a number of callers, and calls per second.</remarks>
 internal static class ServiceComparison
 {
@@ -26,7 +26,7 @@ internal static class ServiceComparison
     private static readonly Cli.Option<bool> OursOption = CreateFlag("--ours", "Leave out DotNext, Kommander and etcd.");
 
     public static Cli.Command CreateCommand() =>
-        new Cli.Command("service", "The README's bank, against DotNext, Kommander and etcd.") { RepsOption, SecsOption, OursOption }
+        new Cli.Command("service", "The example bank, against DotNext, Kommander and etcd.") { RepsOption, SecsOption, OursOption }
             .RunsAsync(input => CompareAsync(input.GetValue(RepsOption) ?? 3, input.GetValue(SecsOption) ?? 1, input.GetValue(OursOption)));
 
     public static Cli.Command CreateTurnCommand()

@@ -15,7 +15,7 @@ internal static class StateCost
     private static readonly Cli.Option<int?> AccountsOption = CreateNumber<int>("--accounts", "Only this size (1,000 to 1,000,000).");
 
     public static Cli.Command CreateCommand() =>
-        new Cli.Command("state", "The README's bank with more and more accounts.") { AccountsOption }.RunsAsync(async input =>
+        new Cli.Command("state", "The example bank with more and more accounts.") { AccountsOption }.RunsAsync(async input =>
         {
             Console.WriteLine("| accounts | per second | p99 | live memory per node | peak | disk | restart |");
             Console.WriteLine("|---|---|---|---|---|---|---|");

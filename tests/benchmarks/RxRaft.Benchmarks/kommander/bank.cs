@@ -1,4 +1,4 @@
-// The README's bank on Kommander, for the benchmark `service`: three nodes in one process, gRPC on loopback, RocksDB with fsync.
+// The example bank on Kommander, for the benchmark `service`: three nodes in one process, gRPC on loopback, RocksDB with fsync.
 // Arguments: the seconds of a sample, and three free ports. It is built on demand, as a program of one file.
 #:sdk Microsoft.NET.Sdk.Web
 #:package Kommander@1.12.3
