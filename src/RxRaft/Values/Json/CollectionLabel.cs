@@ -79,7 +79,7 @@ internal static class DictionaryFactory<TKey, TValue> where TKey : notnull
     private static readonly Dictionary<string, Func<Dictionary<TKey, TValue>, CollectionLabel, IDictionary<TKey, TValue>>> ByName = new()
     {
         ["Dictionary"] = (items, label) => label.IgnoresCase ? new(items, label.GetEquality<TKey>()) : items,
-        ["ImmutableDictionary"] = (items, label) => CreateImmutable(items, label.GetEquality<TKey>()),
+        ["ImmutableDictionary"] = (items, label) => items.ToImmutableDictionary(label.GetEquality<TKey>()),
         ["FrozenDictionary"] = (items, label) => items.ToFrozenDictionary(label.GetEquality<TKey>()),
         ["SortedDictionary"] = (items, label) => new SortedDictionary<TKey, TValue>(items, label.GetOrder<TKey>()),
         ["ImmutableSortedDictionary"] = (items, label) => items.ToImmutableSortedDictionary(label.GetOrder<TKey>()),
@@ -91,15 +91,5 @@ internal static class DictionaryFactory<TKey, TValue> where TKey : notnull
     {
         var collection = ByName[label.Name](items, label);
         return label.IsReadOnlyView ? collection.AsReadOnly() : collection;
-    }
-
-    /// <remarks>The dictionary is a tree of hash codes. In their order, each item finds its path in the processor's cache.</remarks>
-    private static ImmutableDictionary<TKey, TValue> CreateImmutable(Dictionary<TKey, TValue> items, IEqualityComparer<TKey>? equality)
-    {
-        var empty = ImmutableDictionary.Create<TKey, TValue>(equality);
-        var sorted = items.ToArray();
-        var hashCodes = System.Array.ConvertAll(sorted, item => empty.KeyComparer.GetHashCode(item.Key));
-        System.Array.Sort(hashCodes, sorted);
-        return empty.AddRange(sorted);
     }
 }
