@@ -61,6 +61,28 @@ public sealed class SimulatedHolderTests
     }
 
     [Fact]
+    public void Holders_do_not_flood_the_next_leader_with_the_renewals_of_an_outage()
+    {
+        using var cluster = Start();
+        var handles = Enumerable.Range(1, 10).Select(number => Hold($"w{number}")).ToList();
+        cluster.RunFor(Seconds(3));
+        var before = GetLastIndex();
+
+        foreach (var voter in cluster.Nodes) cluster.Kill(voter);
+        cluster.RunFor(Seconds(4));
+        foreach (var voter in cluster.Nodes) cluster.Restart(voter);
+        cluster.RunFor(Seconds(10));
+
+        Assert.DoesNotContain(handles, handle => handle.HandleLostToken.IsCancellationRequested);
+        Assert.InRange(GetLastIndex() - before, handles.Count, 5 * handles.Count);
+
+        RaftLockHandle Hold(string name) => cluster.Await(cluster.Invoke(
+            cluster.AddClient(name, Register), own => own.GetRequiredService<RaftLockProvider>().CreateLock(name).AcquireAsync().AsTask()));
+
+        long GetLastIndex() => (long)cluster[cluster.Leader.Single()].Status.CommitIndex.Value;
+    }
+
+    [Fact]
     public void Isolated_voter_loses_its_lock_to_another_voter()
     {
         using var cluster = Start();

@@ -23,6 +23,9 @@ internal abstract record LeaseInput
 
     public sealed record Renewed(long Lease, MonotonicTime Sent, LeaseResult Result) : LeaseInput;
 
+    /// <summary>No leader has made this renewal in its memory.</summary>
+    public sealed record NeedsLog(LeaseEffect.Renew Renewal) : LeaseInput;
+
     public sealed record RenewalFailed(long Lease) : LeaseInput;
 
     /// <summary>The cluster has refused the lease, or has not opened it.</summary>
@@ -45,7 +48,11 @@ internal abstract record LeaseEffect
 
     public sealed record Hold(long Claim, long Token) : LeaseEffect;
 
+    /// <summary>Asks the leader to renew the lease in its memory.</summary>
     public sealed record Renew(long Lease, long KnownToken, Arr<long> Released, long SeenToken) : LeaseEffect;
+
+    /// <summary>Proposes the renewal as a command, and retries it through elections.</summary>
+    public sealed record RenewInLog(Renew Renewal) : LeaseEffect;
 
     public sealed record Lose(Seq<long> Claims, string Reason) : LeaseEffect;
 

@@ -149,7 +149,8 @@ public sealed class LeaseKeeper : IDisposable
         LeaseEffect.Open(var lease, var seenToken) => Open(new(new(Holder, lease), Lifetime, Process, seenToken)),
         LeaseEffect.Attach(var claim, var lease) => Attach(claim, lease),
         LeaseEffect.Hold(var claim, var token) => Effects<LeaseInput>.Run(() => Hold(claim, token)),
-        LeaseEffect.Renew(var lease, var known, var released, var seenToken) => Renew(new(new(Holder, lease), known, released, seenToken)),
+        LeaseEffect.Renew renewal => Renew(renewal, connection.RenewInMemory),
+        LeaseEffect.RenewInLog(var renewal) => Renew(renewal, connection.Propose),
         LeaseEffect.Lose(var claims, var reason) => Lose(claims, reason),
         LeaseEffect.Close(var lease) => connection.Propose(new LeaseCommand.Close(new(Holder, lease)), CancellationToken.None)
             .SelectMany(Effects<LeaseInput>.None)
@@ -187,24 +188,17 @@ public sealed class LeaseKeeper : IDisposable
         handle.OnHeld(token);
     }
 
-    private IObservable<LeaseInput> Renew(LeaseCommand.Renew renew)
+    private IObservable<LeaseInput> Renew(
+        LeaseEffect.Renew renewal, Func<LeaseCommand.Renew, CancellationToken, IObservable<LeaseResult?>> send)
     {
-        var (lease, timeout) = (renew.Lease.Number, new CancellationTokenSource());
-        var inLog = Measure(() => connection.Propose(renew, timeout.Token), ToInput);
-        var inMemory = Measure(
-            () => connection.RenewInMemory(renew, timeout.Token), (result, sent) => result is null ? inLog : ToInput(result, sent));
-        return Observable.Using(() => scheduler.Schedule(Schedule.Duration, timeout.Cancel), _ => inMemory)
+        var (lease, sent, timeout) = (renewal.Lease, Now, new CancellationTokenSource());
+        var command = new LeaseCommand.Renew(new(Holder, lease), renewal.KnownToken, renewal.Released, renewal.SeenToken);
+        return Observable.Using(() => scheduler.Schedule(Schedule.Duration, timeout.Cancel), _ => send(command, timeout.Token))
+            .Select(LeaseInput (result) =>
+                result is null ? new LeaseInput.NeedsLog(renewal)
+                : result.Refusal is { } refusal ? new LeaseInput.Ended(lease, refusal)
+                : new LeaseInput.Renewed(lease, sent, result))
             .Catch(Observable.Return(new LeaseInput.RenewalFailed(lease)));
-
-        IObservable<LeaseInput> Measure<T>(Func<IObservable<T>> send, Func<T, MonotonicTime, IObservable<LeaseInput>> onReply) =>
-            Observable.Defer(() =>
-            {
-                var sent = Now;
-                return send().SelectMany(reply => onReply(reply, sent));
-            });
-
-        IObservable<LeaseInput> ToInput(LeaseResult result, MonotonicTime sent) => Observable.Return<LeaseInput>(
-            result.Refusal is { } refusal ? new LeaseInput.Ended(lease, refusal) : new LeaseInput.Renewed(lease, sent, result));
     }
 
     private IObservable<LeaseInput> Lose(Seq<long> claims, string reason)

@@ -19,6 +19,8 @@ internal sealed record LeaseSchedule(TimeSpan Duration, TimeSpan Interval) : IRe
 
     private const int RetriesPerDuration = 20;
 
+    private const int UnansweredProposalsPerDuration = 3;
+
     /// <summary>None until the first claim, and after the loss of the lease or an idle time.</summary>
     public Option<LocalLease> Lease { get; private init; }
 
@@ -54,8 +56,10 @@ internal sealed record LeaseSchedule(TimeSpan Duration, TimeSpan Interval) : IRe
             lease.IsOpen ? new Next(Set(lease.Add(claim)), new LeaseEffect.Attach(claim, lease.Number)) : Set(lease.Add(claim)),
 
         ({ } lease, LeaseInput.Opened opened) when opened.Lease == lease.Number => Open(lease with { IsOpen = true }, now),
-        ({ } lease, LeaseInput.Renewed(var number, var sent, var result)) when number == lease.Number => Renew(lease, sent, result, now),
-        ({ } lease, LeaseInput.RenewalFailed failed) when failed.Lease == lease.Number => Set(RenewSoon(lease, now)),
+        ({ } lease, LeaseInput.Renewed(var number, var sent, var result)) when number == lease.Number =>
+            Renew(lease.AllowProposal(), sent, result, now),
+        ({ } lease, LeaseInput.NeedsLog(var renewal)) when renewal.Lease == lease.Number => RenewInLog(lease, renewal, now),
+        ({ } lease, LeaseInput.RenewalFailed failed) when failed.Lease == lease.Number => Set(RenewSoon(lease.AllowProposal(), now)),
         ({ } lease, LeaseInput.Ended(var number, var reason)) when number == lease.Number => End(lease, reason),
 
         ({ } lease, LeaseInput.Wanted(var claim, var token)) => Want(lease, claim, token, now),
@@ -126,6 +130,18 @@ internal sealed record LeaseSchedule(TimeSpan Duration, TimeSpan Interval) : IRe
             .Then(schedule => schedule.Continue((own, latest) => own.HandOut(latest, now)));
     }
 
+    /// <remarks>
+    /// After an election all holders need the log at once, and one command is enough for each. If they added one in every interval, a new
+    /// leader that is slower than that would never catch up.
+    /// </remarks>
+    private Next RenewInLog(LocalLease lease, LeaseEffect.Renew renewal, MonotonicTime now)
+    {
+        if (now < lease.NextProposal) return this;
+
+        var waiting = lease with { NextProposal = now + Duration / UnansweredProposalsPerDuration };
+        return new(Set(waiting), new LeaseEffect.RenewInLog(renewal));
+    }
+
     /// <summary>Takes in a claim that the cluster has attached to the lease, or has changed.</summary>
     /// <remarks>One that nothing wants, as after a lost answer, would otherwise last as long as the process (CURATOR-202).</remarks>
     private Next Notice(LocalLease before, LeaseClaim change, MonotonicTime now) => Learn(before, change.Version).Continue((own, lease) =>
@@ -168,7 +184,12 @@ internal sealed record LocalLease(long Number, MonotonicTime ValidUntil, Monoton
     /// <summary>Without claims, the lease is closed after this time.</summary>
     public MonotonicTime IdleAt { get; init; }
 
+    /// <summary>Before this time, no further renewal goes to the log, because the last one is unanswered.</summary>
+    public MonotonicTime NextProposal { get; init; }
+
     public bool IsOverdue(MonotonicTime now) => IsOpen && ValidUntil <= now;
+
+    public LocalLease AllowProposal() => this with { NextProposal = MonotonicTime.Zero };
 
     public LocalLease Add(long claim) => this with { Claims = Claims.Add(claim, null) };
 

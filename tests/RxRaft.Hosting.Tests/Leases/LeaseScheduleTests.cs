@@ -26,6 +26,30 @@ public sealed class LeaseScheduleTests
     }
 
     [Fact]
+    public void Unanswered_renewal_in_the_log_gets_a_successor_only_after_a_third_of_the_lease()
+    {
+        var renewal = WaitForRenewal();
+        Assert.Equal([new LeaseEffect.RenewInLog(renewal)], run.When(new NeedsLog(renewal)));
+
+        run.WaitUntil(run.Now + 2_900);
+        Assert.Empty(run.When(new NeedsLog(renewal)));
+
+        run.WaitUntil(run.Now + 100);
+        Assert.Equal([new LeaseEffect.RenewInLog(renewal)], run.When(new NeedsLog(renewal)));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Renewal_may_use_the_log_at_once_when_the_last_one_has_ended(bool hasFailed)
+    {
+        var renewal = WaitForRenewal();
+        run.Given(new NeedsLog(renewal), hasFailed ? new RenewalFailed(Lease: 1) : Reply(run.Now));
+
+        Assert.Equal([new LeaseEffect.RenewInLog(renewal)], run.When(new NeedsLog(renewal)));
+    }
+
+    [Fact]
     public void Waiters_are_lost_together_with_the_holders()
     {
         run.Given(new Added(4, NewLease: 3));
