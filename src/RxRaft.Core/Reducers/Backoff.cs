@@ -16,7 +16,10 @@ internal sealed record Backoff(TimeSpan Min, TimeSpan Max)
         return doubled < Max.Ticks ? new((long)doubled) : Max;
     }
 
-    /// <summary>Shortens that delay randomly by up to half.</summary>
+    /// <summary>Returns the delay that follows another one, for a state that keeps no count of failures.</summary>
+    public TimeSpan GetDelayAfter(TimeSpan previous) => Durations.Min(2 * previous, Max);
+
+    /// <summary>Shortens the delay randomly by up to half.</summary>
     /// <param name="failures">The number of consecutive failures.</param>
     /// <param name="random">The source of the jitter.</param>
     public (TimeSpan Delay, Randomness Next) Draw(int failures, Randomness random)

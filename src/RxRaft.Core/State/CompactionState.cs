@@ -13,7 +13,7 @@ public sealed record CompactionState(Option<LogPosition> SnapshotInProgress, lon
     /// <summary>No snapshot is being taken or received.</summary>
     public static readonly CompactionState Idle = new(None, 0, None);
 
-    /// <summary>When the last snapshot was started.</summary>
+    /// <summary>When the node began to take or to restore its last snapshot.</summary>
     public MonotonicTime StartTime { get; init; }
 
     /// <summary>When the log became full during the last snapshot, so that entries had to wait; none if it did not.</summary>

@@ -43,7 +43,7 @@ internal sealed record ClientRoute(TimeSpan ProbeInterval) : IReducer<ClientRout
     /// <summary>After these rounds the interval doubles, because all clients probe at once while the nodes hold an election.</summary>
     private const int QuickProbeRounds = 6;
 
-    private const int MaxProbeDoublings = 3;
+    private const int MaxProbeFactor = 8;
 
     /// <summary>For each address. More than one, because a load balancer may lead a probe to a dead node.</summary>
     private const int MaxRunningProbes = 2;
@@ -199,7 +199,7 @@ internal sealed record ClientRoute(TimeSpan ProbeInterval) : IReducer<ClientRout
     private Next Probe(MonotonicTime now)
     {
         var rounds = ProbeRounds + 1;
-        var interval = ProbeInterval * (1 << Math.Clamp(rounds - QuickProbeRounds + 1, 0, MaxProbeDoublings));
+        var interval = new Backoff(ProbeInterval, MaxProbeFactor * ProbeInterval).GetDelay(rounds - QuickProbeRounds + 2);
         var addresses = Links.Filter(MayBeBalanced).Map(link => link.Address).Filter(address => CountProbes(address) < MaxRunningProbes);
         return (this with { NextProbes = now + interval, ProbeRounds = rounds }).AddAll(addresses, LinkOrigin.Probe);
     }

@@ -45,8 +45,7 @@ internal sealed record RedialPace(DialOptions Options, Randomness Random)
         return MonotonicTime.Max(earliest, start + factor * Options.HandshakeSpacing);
     }
 
-    public RedialPace OnAttemptStarted(MonotonicTime now) =>
-        this with { NextAttempt = now + Options.ProbeInterval.IfNone(TimeSpan.Zero), Delay = TimeSpan.Zero };
+    public RedialPace OnAttemptStarted(MonotonicTime now) => AllowAttemptAt(now + Options.ProbeInterval.IfNone(TimeSpan.Zero));
 
     /// <remarks>
     /// Unlike a lost request to connect, a handshake costs the other side processor time. If it is slower than these attempts, it would
@@ -77,11 +76,12 @@ internal sealed record RedialPace(DialOptions Options, Randomness Random)
         };
         return now < NextImmediateRedial
             ? ended.BackOff(now) with { ImmediateRetriesLeft = 0 }
-            : ended with { NextAttempt = now, Delay = TimeSpan.Zero, ImmediateRetriesLeft = MaxImmediateRetries };
+            : ended.AllowAttemptAt(now) with { ImmediateRetriesLeft = MaxImmediateRetries };
     }
 
-    public RedialPace RetryNow() =>
-        this with { Failures = 0, NextAttempt = MonotonicTime.Zero, Delay = TimeSpan.Zero, LastHandshakeStart = None };
+    public RedialPace RetryNow() => AllowAttemptAt(MonotonicTime.Zero) with { Failures = 0, LastHandshakeStart = None };
+
+    private RedialPace AllowAttemptAt(MonotonicTime time) => this with { NextAttempt = time, Delay = TimeSpan.Zero };
 
     private RedialPace OnPeerFailure(ConnectError error, MonotonicTime now) => error switch
     {

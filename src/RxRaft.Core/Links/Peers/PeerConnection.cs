@@ -25,7 +25,7 @@ internal sealed record PeerConnection(PeerWelcome Welcome, MonotonicTime OpenedA
     public TimeSpan AnswerTime => Welcome.PongInterval + RetransmissionTime + 2 * Welcome.RoundTrip;
 
     /// <summary>Each recent replacement doubles it, at most three times, so that a large frame passes a link that often stalls.</summary>
-    public TimeSpan OverdueTime => AnswerTime * (1 << Math.Min(RecentReplacements, 3));
+    public TimeSpan OverdueTime => new Backoff(AnswerTime, Max: 8 * AnswerTime).GetDelay(1 + RecentReplacements);
 
     /// <summary>For how long a write had waited for a Pong, at the latest sample.</summary>
     public TimeSpan Unanswered { get; private init; }

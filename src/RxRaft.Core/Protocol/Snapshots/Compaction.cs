@@ -7,8 +7,7 @@ namespace RxRaft.Protocol;
 /// </remarks>
 internal static class Compaction
 {
-    private static readonly TimeSpan MinRetryDelay = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromMinutes(1);
+    private static readonly Backoff RetryBackoff = new(Min: TimeSpan.FromSeconds(1), Max: TimeSpan.FromMinutes(1));
     private static readonly TimeSpan MaxRetryDelayOfFullLog = TimeSpan.FromSeconds(5);
 
     /// <summary>Entries wait for a snapshot at most this long. Then the cluster tries to do without the node.</summary>
@@ -23,7 +22,10 @@ internal static class Compaction
         if (index <= state.LastApplied) return state.ToTransition();
 
         var applied = RecordApplied(state, index);
-        return state.Alarms.IsEmpty ? TakeSnapshotIfDue(applied) : applied.ClearAlarm(AlarmKind.ApplyStopped).Then(TakeSnapshotIfDue);
+        var running = state.Alarms.IsEmpty ? applied.ToTransition() : applied.ClearAlarm(AlarmKind.ApplyStopped);
+        var snapshotIndex = state.Snapshot.LastIncluded.Index;
+        var isRestored = state.LastApplied < snapshotIndex && snapshotIndex <= index;
+        return (isRestored ? running.Then(OnRestored) : running).Then(TakeSnapshotIfDue);
     }
 
     /// <summary>Records how far the state machine has applied the log.</summary>
@@ -40,8 +42,7 @@ internal static class Compaction
     /// <summary>Keeps the log and raises an alarm. The delay before the next attempt doubles with each failure.</summary>
     public static Transition OnSnapshotFailed(NodeState state, string problem)
     {
-        var delay = state.Compaction.Retry.Match(
-            retry => 2 * retry.Delay < MaxRetryDelay ? 2 * retry.Delay : MaxRetryDelay, () => MinRetryDelay);
+        var delay = state.Compaction.Retry.Match(retry => RetryBackoff.GetDelayAfter(retry.Delay), () => RetryBackoff.Min);
         return (state with { Compaction = state.Compaction with { SnapshotInProgress = None, Retry = (state.Now + delay, delay) } })
             .RaiseAlarm(AlarmKind.SnapshotFailed, $"A snapshot was discarded, and the log grows until one succeeds: {problem}");
     }
@@ -65,6 +66,14 @@ internal static class Compaction
     {
         var mayBeOverdue = before.Compaction.Retry.IsSome || IsAboveSnapshotLevel(before, before.Configuration);
         return mayBeOverdue ? TakeSnapshotIfDue(state).Then(LimitDuration) : LimitDuration(state);
+    }
+
+    /// <summary>Lets the pause between snapshots also follow a restore, which costs about as much as a snapshot.</summary>
+    /// <remarks>Otherwise a restarted node would write its whole state just when a rollout stops the next one.</remarks>
+    private static Transition OnRestored(NodeState state)
+    {
+        var pauseEnd = SnapshotSchedule.GetPauseEnd(state, state.Snapshot);
+        return WarnIfUnverified(state with { Compaction = state.Compaction with { PauseEnd = pauseEnd } }, before: state);
     }
 
     private static bool ReachesLimitAfter(NodeState state, LogIndex index) =>

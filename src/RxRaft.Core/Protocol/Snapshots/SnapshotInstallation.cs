@@ -229,7 +229,7 @@ internal static class SnapshotInstallation
             LastCommandTime = state.Now,
             AppliedSize = appliedSize,
             DurableIndex = LogIndex.Min(log.LastIndex, LogIndex.Max(state.DurableIndex, snapshot.LastIncluded.Index)),
-            Compaction = state.Compaction with { SizeAtSnapshot = appliedSize, Incoming = None, Retry = None },
+            Compaction = state.Compaction with { SizeAtSnapshot = appliedSize, Incoming = None, Retry = None, StartTime = state.Now },
         })
         .WithReason(new Reason.SnapshotInstalled(leader, snapshot.LastIncluded, snapshot.Size))
         .Then(AlarmExtensions.ClearAlarm, AlarmKind.IncomingSnapshotDropped)

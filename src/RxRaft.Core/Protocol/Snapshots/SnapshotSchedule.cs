@@ -43,7 +43,7 @@ internal static class SnapshotSchedule
         return bytes >= share * maxBytes || (hasMinimum && bytes >= (hasPaused ? latest / 4 : latest));
     }
 
-    /// <summary>Returns the <see cref="CompactionState.PauseEnd"/> after a snapshot that has just been taken.</summary>
+    /// <summary>Returns the <see cref="CompactionState.PauseEnd"/> after a snapshot that has just been taken or restored.</summary>
     public static MonotonicTime GetPauseEnd(NodeState state, Snapshot snapshot) => snapshot.Size <= LargeSnapshotBytes
         ? MonotonicTime.Zero
         : state.Now + (state.Now - state.Compaction.StartTime) * (PauseFactor / GetShare(state));

@@ -366,6 +366,31 @@ public class CompactionTests
     }
 
     [Fact]
+    public void Restore_of_a_large_snapshot_is_followed_by_a_pause_nine_times_as_long()
+    {
+        var restoring = RestartWithLargeSnapshot(Given.Settings) with { Now = Time(500) };
+
+        Assert.Equal(Time(5_000), restoring.Applied().State.Compaction.PauseEnd);
+    }
+
+    [Fact]
+    public void Entries_after_a_restore_do_not_prolong_its_pause()
+    {
+        var restored = (RestartWithLargeSnapshot(Given.Settings) with { Now = Time(500) }).Applied().State;
+        var later = restored with { Now = Time(900), CommitIndex = Index(5) };
+
+        Assert.Equal(Time(5_000), later.Applied(5).State.Compaction.PauseEnd);
+    }
+
+    [Fact]
+    public void Restored_snapshot_that_is_too_large_to_be_verified_causes_the_warning_again()
+    {
+        var settings = Given.Settings with { Snapshots = new() { MaxVerifiedBytes = 9 } };
+
+        Assert.Single(RestartWithLargeSnapshot(settings).Applied(4).Reasons.OfType<Reason.SettingsWarning>());
+    }
+
+    [Fact]
     public void Late_report_does_not_lower_the_applied_index()
     {
         var leader = ClientScenario.CreateLeader(log: Logs.Of(1, 1));
@@ -384,6 +409,12 @@ public class CompactionTests
         var takingSnapshot = CreateFollower(commit, settings).Applied().State;
         var snapshot = new Snapshot(At(1, commit), takingSnapshot.Configuration, Size: 9);
         return (snapshot, takingSnapshot.SnapshotTaken(snapshot).State);
+    }
+
+    private static NodeState RestartWithLargeSnapshot(ProtocolOptions settings)
+    {
+        var follower = CreateFollower(commit: 4, settings).Applied().State;
+        return follower.SnapshotTaken(new Snapshot(At(1, 4), follower.Configuration, Size: 100 << 20)).State.Restart().State;
     }
 
     private static NodeState CreateFollowerWithLevelRaisedAt3()
