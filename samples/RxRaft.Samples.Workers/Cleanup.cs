@@ -1,5 +1,5 @@
 using Microsoft.EntityFrameworkCore;
-using RxRaft.Hosting;
+using RxRaft.Coordination;
 
 namespace Workers;
 

@@ -1,4 +1,5 @@
 using Microsoft.EntityFrameworkCore;
+using RxRaft.Coordination;
 using RxRaft.Hosting;
 
 namespace Workers;

@@ -1,8 +1,8 @@
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.Options;
 using RxRaft;
+using RxRaft.Coordination;
 using RxRaft.EntityFrameworkCore;
-using RxRaft.Hosting;
 
 namespace Workers;
 

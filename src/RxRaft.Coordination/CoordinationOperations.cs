@@ -2,7 +2,7 @@ using System.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>What operators can do with leases and settings. Nothing here checks permissions: the caller must.</summary>
 public static class CoordinationOperations

@@ -3,7 +3,7 @@ using System.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>What operators can do with jobs, as <c>rxraft jobs</c> does. Nothing here checks permissions: the caller must.</summary>
 public static class RaftJobOperations

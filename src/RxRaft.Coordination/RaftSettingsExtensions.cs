@@ -4,7 +4,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using RxRaft;
-using RxRaft.Hosting;
+using RxRaft.Coordination;
 
 namespace Microsoft.Extensions.DependencyInjection;
 

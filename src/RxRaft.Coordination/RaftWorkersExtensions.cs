@@ -7,7 +7,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using RxRaft;
-using RxRaft.Hosting;
+using RxRaft.Coordination;
 
 namespace Microsoft.Extensions.DependencyInjection;
 

@@ -1,6 +1,6 @@
 using System.Reactive.Concurrency;
 using Medallion.Threading;
-using RxRaft.Hosting;
+using RxRaft.Coordination;
 
 namespace RxRaft.DistributedLock;
 

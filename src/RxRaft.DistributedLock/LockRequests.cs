@@ -1,5 +1,5 @@
 using System.Reactive.Concurrency;
-using RxRaft.Hosting;
+using RxRaft.Coordination;
 
 namespace RxRaft.DistributedLock;
 

@@ -3,6 +3,7 @@ using Medallion.Threading;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using RxRaft;
+using RxRaft.Coordination;
 using RxRaft.DistributedLock;
 using RxRaft.Hosting;
 

@@ -1,5 +1,5 @@
 using Medallion.Threading;
-using RxRaft.Hosting;
+using RxRaft.Coordination;
 
 namespace RxRaft.DistributedLock;
 

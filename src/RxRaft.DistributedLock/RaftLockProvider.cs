@@ -1,7 +1,7 @@
 using System.Reactive.Concurrency;
 using Medallion.Threading;
 using Microsoft.Extensions.Logging.Abstractions;
-using RxRaft.Hosting;
+using RxRaft.Coordination;
 
 namespace RxRaft.DistributedLock;
 

@@ -5,6 +5,7 @@ using System.Threading;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using RxRaft.Coordination;
 using RxRaft.Hosting;
 
 namespace RxRaft.Browser;

@@ -2,7 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Reactive.Testing;
 using RxRaft;
-using RxRaft.Hosting;
+using RxRaft.Coordination;
 using RxRaft.Testing;
 
 namespace Examples;

@@ -2,7 +2,7 @@ using System.Reactive.Concurrency;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using RxRaft.Hosting;
+using RxRaft.Coordination;
 using RxRaft.Testing;
 
 namespace RxRaft.Documentation;

@@ -5,8 +5,8 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 using Microsoft.Reactive.Testing;
 using RxRaft;
+using RxRaft.Coordination;
 using RxRaft.DistributedLock;
-using RxRaft.Hosting;
 using RxRaft.Testing;
 
 namespace Examples;

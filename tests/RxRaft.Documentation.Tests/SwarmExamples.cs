@@ -2,8 +2,8 @@ using System.Reactive.Concurrency;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using RxRaft.Coordination;
 using RxRaft.Documentation;
-using RxRaft.Hosting;
 using RxRaft.Testing;
 using Xunit.Abstractions;
 

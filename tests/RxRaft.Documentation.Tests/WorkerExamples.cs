@@ -4,7 +4,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Reactive.Testing;
-using RxRaft.Hosting;
+using RxRaft.Coordination;
 using RxRaft.Testing;
 
 namespace Examples;

@@ -6,6 +6,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Reactive.Testing;
+using RxRaft.Coordination;
 using RxRaft.Testing;
 
 namespace RxRaft.Hosting;

@@ -6,7 +6,6 @@ using System.Reactive.Threading.Tasks;
 using System.Threading.Tasks;
 using RxRaft.Hosting.Parts;
 using RxRaft.Testing;
-using static RxRaft.Hosting.Simulation.ServiceCluster;
 using Item = RxRaft.FeedItem<int, int, int>;
 
 namespace RxRaft.Hosting;

@@ -4,7 +4,7 @@ using System.Net.NetworkInformation;
 using System.Reactive.Subjects;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.Options;
-using RxRaft.Hosting;
+using RxRaft.Coordination;
 
 namespace Workers;
 

@@ -2,7 +2,7 @@ using System.Collections.Generic;
 using System.Linq;
 using Microsoft.Extensions.Logging;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>Lets the leader say which owners have died, since they cannot do so themselves.</summary>
 /// <remarks>It shares its category and its ids with <see cref="LogMessages"/>.</remarks>

@@ -1,6 +1,6 @@
 using System.Linq;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>Names that a process gives to the cluster, such as its own. They are stored, and go to terminals.</summary>
 internal static class ForeignNames

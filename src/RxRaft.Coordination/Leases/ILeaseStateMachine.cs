@@ -2,7 +2,7 @@ using System.Collections.Generic;
 using System.Diagnostics.CodeAnalysis;
 using System.Linq;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>The state machine of a part in which something lasts only while a process lives. Add it with <c>AddLeasePart</c>.</summary>
 /// <typeparam name="TState">Contains a <see cref="LeaseTable"/>.</typeparam>

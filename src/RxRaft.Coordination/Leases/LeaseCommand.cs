@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Serialization;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>A command for a <see cref="LeaseTable"/>. RxRaft creates it; a state machine passes it on. Serialize it as JSON.</summary>
 [JsonDerivedType(typeof(Open), "open"), JsonDerivedType(typeof(Renew), "renew"), JsonDerivedType(typeof(Close), "close")]

@@ -3,7 +3,7 @@ using System.Reactive.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>The two ways from a <see cref="LeaseKeeper"/> to the cluster. Their results arrive without the thread pool.</summary>
 /// <param name="RenewInMemory">Asks the leader, once. It waits for no command. Emits null if the renewal needs the log.</param>

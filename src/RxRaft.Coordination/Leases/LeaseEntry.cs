@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 using System.Linq;
 using System.Text.Json.Serialization;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>The lease of one process, as the cluster knows it.</summary>
 /// <param name="Process">Names the holder for operators.</param>

@@ -3,7 +3,7 @@ using System.Runtime.ExceptionServices;
 using System.Threading;
 using System.Threading.Tasks;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>One claim on the lease of a <see cref="LeaseKeeper"/>. Thread-safe. Calls after its end do nothing.</summary>
 [Experimental("RXRAFT002")]

@@ -4,7 +4,7 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>Identifies a lease, or a claim that is attached to one. In JSON it is a text, so it can be the key of a dictionary.</summary>
 /// <param name="Holder">The random id of a <see cref="LeaseKeeper"/>.</param>

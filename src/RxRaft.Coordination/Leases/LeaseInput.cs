@@ -1,4 +1,4 @@
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>What happens to a <see cref="LeaseSchedule"/>. Leases and claims are named by their numbers.</summary>
 internal abstract record LeaseInput

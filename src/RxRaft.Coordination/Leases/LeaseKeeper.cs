@@ -8,7 +8,7 @@ using System.Reactive.Linq;
 using System.Reactive.Subjects;
 using System.Threading;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>Keeps the one lease that a process has in a part, and reports a loss before the cluster ends the lease. Thread-safe.</summary>
 /// <remarks>

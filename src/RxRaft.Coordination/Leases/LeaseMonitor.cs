@@ -5,7 +5,7 @@ using System.Reactive.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>Runs the <see cref="LeaseWatch"/> of a part while its node leads. Thread-safe. It does not need the thread pool.</summary>
 internal sealed class LeaseMonitor<TState, TCommand, TResult>(ILeaseStateMachine<TState, TCommand, TResult> machine, IScheduler scheduler)

@@ -1,4 +1,4 @@
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>How long the locks or partitions of a process outlive it. Processes may use different values.</summary>
 public sealed record LeaseOptions

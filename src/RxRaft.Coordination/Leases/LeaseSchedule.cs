@@ -1,9 +1,9 @@
 using System.Collections.Generic;
 using System.Collections.Immutable;
 using System.Linq;
-using Next = RxRaft.Decision<RxRaft.Hosting.LeaseSchedule, RxRaft.Hosting.LeaseEffect>;
+using Next = RxRaft.Decision<RxRaft.Coordination.LeaseSchedule, RxRaft.Coordination.LeaseEffect>;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>Decides when a process opens, renews, loses and closes its lease in one part, and when it may rely on a claim.</summary>
 /// <remarks>

@@ -5,7 +5,7 @@ using System.Linq;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>The leases of a part, their claims, and the counter of its fencing tokens. Immutable. Serialize it as JSON.</summary>
 /// <remarks>

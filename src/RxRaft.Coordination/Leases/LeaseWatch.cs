@@ -2,7 +2,7 @@ using System.Collections.Generic;
 using System.Collections.Immutable;
 using System.Linq;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>When the leader of one term has last heard of each lease. It renews leases without the log, and finds silent ones.</summary>
 /// <remarks>

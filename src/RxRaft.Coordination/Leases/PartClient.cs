@@ -6,7 +6,7 @@ using System.Reactive.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>Turns the requests of a part's own code into observables. It alone chooses their threads, retries and resubscribes.</summary>
 /// <remarks>

@@ -1,4 +1,4 @@
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>The bytes of a renewal in memory, and of its reply: see <c>renew</c> in client.proto.</summary>
 internal static class RenewalFormat

@@ -3,7 +3,7 @@ using System.Reactive.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>Reads and changes the settings of the cluster. Inject it after <c>AddSettings</c>. Thread-safe.</summary>
 /// <remarks>

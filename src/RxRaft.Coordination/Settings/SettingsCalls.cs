@@ -5,7 +5,7 @@ using System.Threading.Tasks;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>The client's side and the node's side of two calls: to try a change, and to report a rejection. Thread-safe.</summary>
 internal sealed class SettingsCalls(

@@ -2,7 +2,7 @@ using System.Collections.Generic;
 using System.Collections.Immutable;
 using System.Linq;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>Changes of several settings that are applied together, and only if all conditions hold. Immutable.</summary>
 /// <example><c>new SettingsChange().If("Limits:Max", "10").Set("Limits:Max", "20").Remove("Limits:Min")</c></example>

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>A key with its value, or with null if it has none.</summary>
 internal sealed record Setting(string Key, string? Value);

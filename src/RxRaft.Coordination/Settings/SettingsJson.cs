@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>The JSON contracts of the settings and their queries.</summary>
 [JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>The log messages of the settings. They share their category and their ids with <see cref="LogMessages"/>.</summary>
 internal static partial class SettingsLog

@@ -3,7 +3,7 @@ using System.Linq;
 using Microsoft.Extensions.Configuration;
 using SettingValues = System.Collections.Immutable.ImmutableSortedDictionary<string, string>;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>The settings of the cluster as a source of the configuration. Thread-safe.</summary>
 /// <param name="sections">Those that this process takes; empty for all.</param>

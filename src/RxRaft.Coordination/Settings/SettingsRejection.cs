@@ -1,4 +1,4 @@
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>The report of a running process that has kept its values instead of taking a stored change. Immutable.</summary>
 /// <remarks>It has no error message, because that may quote a secret. The log of the process has the exception.</remarks>

@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 using System.Linq;
 using SettingValues = System.Collections.Immutable.ImmutableSortedDictionary<string, string>;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>All settings.</summary>
 /// <param name="Revision">Counts the changes that had an effect.</param>

@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 using System.Linq;
 using SettingValues = System.Collections.Immutable.ImmutableSortedDictionary<string, string>;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>A replicated dictionary with compare-and-set, and a bounded history.</summary>
 internal sealed class SettingsStateMachine()

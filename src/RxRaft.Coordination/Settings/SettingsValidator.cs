@@ -7,7 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using SettingValues = System.Collections.Immutable.ImmutableSortedDictionary<string, string>;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>Options of this process that cannot be created from some settings.</summary>
 /// <param name="Key">The setting that is the most likely cause.</param>

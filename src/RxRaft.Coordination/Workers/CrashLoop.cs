@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Linq;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>Slows down work that kills one process after another, as by running out of memory, so that a quorum stays.</summary>
 /// <remarks>It limits the rate of the deaths, so the time that the work has run counts towards its backoff.</remarks>

@@ -1,7 +1,7 @@
 using System.Collections.Generic;
 using System.Linq;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>Gives each partition a home, as a partition of Kafka has a preferred leader. Homes change only when members do.</summary>
 /// <remarks>It knows nothing of failures. Each rule reads only the members that it changes.</remarks>

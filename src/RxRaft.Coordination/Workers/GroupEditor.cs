@@ -2,7 +2,7 @@ using System.Collections.Generic;
 using System.Collections.Immutable;
 using System.Linq;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>Changes one group within one command, and keeps its indexes in step.</summary>
 /// <remarks>The rules are in <see cref="GroupBalancer"/> and <see cref="PartitionFailover"/>.</remarks>

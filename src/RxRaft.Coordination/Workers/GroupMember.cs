@@ -1,4 +1,4 @@
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>A live member of a group of workers.</summary>
 /// <param name="Id">Random, and new for each call of <see cref="RaftWorkers.Join"/>.</param>

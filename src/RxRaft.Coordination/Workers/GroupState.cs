@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 using System.Linq;
 using System.Text.Json.Serialization;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>The members of one group and their partitions, in the replicated state. Times are those of the replicated clock.</summary>
 /// <remarks>A <see cref="GroupEditor"/> changes it, and keeps the indexes in step.</remarks>

@@ -1,6 +1,6 @@
 using System.Reactive.Concurrency;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>The part of the workers, as cold observables. Each subscription makes one attempt.</summary>
 internal interface IWorkerConnection

@@ -2,7 +2,7 @@ using System.Collections.Generic;
 using System.Collections.Immutable;
 using System.Linq;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>One member of a group, as its own process knows it.</summary>
 /// <param name="HealthCheck">See <see cref="WorkOptions.HealthCheck"/>.</param>

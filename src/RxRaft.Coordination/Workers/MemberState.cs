@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>One member of a group, in the replicated state. Times are those of the replicated clock.</summary>
 /// <param name="Holder">Identifies its process.</param>

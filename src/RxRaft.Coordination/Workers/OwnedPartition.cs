@@ -1,4 +1,4 @@
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>One uninterrupted time in which a member owns a partition.</summary>
 /// <param name="Number">From 0 to one below the number of partitions.</param>

@@ -1,6 +1,6 @@
 using System.Linq;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>Decides where a partition goes when its work fails, when it returns home, and how long it waits after deaths.</summary>
 /// <remarks>All that these rules remember belongs to one partition. A failure counts against no member, and moves nothing else.</remarks>

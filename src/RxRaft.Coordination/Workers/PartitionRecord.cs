@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>One partition. It moves in two steps, as in Kafka's KIP-848: the owner releases it, and only then the target gets it.</summary>
 /// <param name="Home">The member that the <see cref="GroupBalancer"/> has chosen; null if no member can own it.</param>

@@ -5,7 +5,7 @@ using System.Reactive.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>Joins groups of workers, and observes them. Inject it after <c>AddWorkers</c>. Thread-safe.</summary>
 public sealed class RaftWorkers : IDisposable

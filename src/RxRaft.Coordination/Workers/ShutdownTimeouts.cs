@@ -2,7 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 internal static class ShutdownTimeouts
 {

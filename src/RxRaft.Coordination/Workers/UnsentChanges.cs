@@ -2,7 +2,7 @@ using System.Collections.Generic;
 using System.Collections.Immutable;
 using System.Linq;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>Names the members and partitions of a process about which the cluster has to be told.</summary>
 internal sealed record UnsentChanges(ImmutableSortedSet<Guid> Members, ImmutableSortedSet<(Guid Member, int Number)> Partitions)

@@ -9,7 +9,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Options;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>Runs the health checks that work has named. All members in a process share the results of one check. Thread-safe.</summary>
 internal sealed class WorkHealthChecks(IServiceProvider services, RaftProcess process)

@@ -1,4 +1,4 @@
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>Lets RxRaft find work that hangs, or that catches its own errors. By default, only an exception is a failure.</summary>
 public class WorkOptions

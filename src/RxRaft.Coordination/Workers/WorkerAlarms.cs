@@ -1,4 +1,4 @@
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>The kinds of <see cref="Alarm"/> that the part <c>workers</c> raises at the leader.</summary>
 public static class WorkerAlarms

@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>A command of the <see cref="WorkerStateMachine"/>. Those of processes may be repeated, or arrive late.</summary>
 [JsonDerivedType(typeof(Report), "report"), JsonDerivedType(typeof(Drain), "drain"), JsonDerivedType(typeof(Review), "review")]

@@ -1,7 +1,7 @@
 using System.Collections.Generic;
 using System.Linq;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>Changes a <see cref="WorkerTable"/> within one command. <see cref="Commit"/> balances the groups that it has touched.</summary>
 internal sealed class WorkerEditor(WorkerTable start, ApplyContext context)

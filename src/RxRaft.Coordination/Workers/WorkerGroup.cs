@@ -4,7 +4,7 @@ using System.Runtime.CompilerServices;
 using System.Threading;
 using System.Threading.Tasks;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>The membership of this process in a group of workers, until it is disposed or the host stops. Thread-safe.</summary>
 /// <remarks>

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>What happens to a <see cref="WorkerSchedule"/>. An epoch is one attempt to hold a lease.</summary>
 internal abstract record WorkerInput

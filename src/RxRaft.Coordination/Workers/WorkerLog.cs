@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>The log messages of workers and jobs. They share their category and their ids with <see cref="LogMessages"/>.</summary>
 internal static partial class WorkerLog

@@ -3,7 +3,7 @@ using System.Diagnostics.Metrics;
 using System.Linq;
 using System.Reactive.Linq;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>Reports the partitions that no worker serves.</summary>
 internal static class WorkerMonitor

@@ -2,7 +2,7 @@ using System.Collections.Generic;
 using System.Linq;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>Marks services to which the workers were added.</summary>
 internal sealed class WorkerRegistration(RaftClusterBuilder builder)

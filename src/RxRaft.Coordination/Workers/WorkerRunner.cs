@@ -7,7 +7,7 @@ using System.Reactive.Subjects;
 using System.Threading;
 using System.Threading.Tasks;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>Work that runs on each partition of a member.</summary>
 /// <param name="Run">Gets the partition, the context of the run, and a token that stops it.</param>

@@ -1,9 +1,9 @@
 using System.Collections.Generic;
 using System.Collections.Immutable;
 using System.Linq;
-using Next = RxRaft.Decision<RxRaft.Hosting.WorkerSchedule, RxRaft.Hosting.WorkerEffect>;
+using Next = RxRaft.Decision<RxRaft.Coordination.WorkerSchedule, RxRaft.Coordination.WorkerEffect>;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>Decides for all members in one process when it holds a lease, and what it reports. A supervisor decides each run.</summary>
 /// <remarks>

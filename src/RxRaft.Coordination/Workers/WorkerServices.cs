@@ -4,7 +4,7 @@ using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.Logging;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>What all members in one process share.</summary>
 /// <param name="Scheduler">Runs timers and replies. Neither code of the application nor a logger may run there.</param>

@@ -2,7 +2,7 @@ using System.Collections.Generic;
 using System.Linq;
 using System.Text;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>The sizes up to which the workers have been run. With them, each view and each list fits into one frame.</summary>
 /// <param name="Members">In all groups together.</param>

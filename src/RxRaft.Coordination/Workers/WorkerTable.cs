@@ -2,7 +2,7 @@ using System.Collections.Generic;
 using System.Collections.Immutable;
 using System.Linq;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>The replicated state of the workers. Its indexes let a command read only what it changes.</summary>
 internal sealed record WorkerTable

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using RxRaft.Hosting;
+using RxRaft.Coordination;
 
 namespace RxRaft.DistributedLock;
 

@@ -11,5 +11,5 @@ namespace RxRaft.DistributedLock;
 internal sealed partial class LockJson : JsonSerializerContext
 {
     public static SystemTextJsonSerializer<T> CreateSerializer<T>() =>
-        new(new JsonSerializerOptions { TypeInfoResolver = JsonTypeInfoResolver.Combine(Hosting.LeaseTable.JsonContracts, Default) });
+        new(new JsonSerializerOptions { TypeInfoResolver = JsonTypeInfoResolver.Combine(Coordination.LeaseTable.JsonContracts, Default) });
 }

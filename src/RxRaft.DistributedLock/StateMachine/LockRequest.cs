@@ -1,4 +1,4 @@
-using RxRaft.Hosting;
+using RxRaft.Coordination;
 
 namespace RxRaft.DistributedLock;
 

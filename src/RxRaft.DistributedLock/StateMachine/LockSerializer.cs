@@ -1,6 +1,6 @@
 using System.Buffers;
 using Google.Protobuf;
-using RxRaft.Hosting;
+using RxRaft.Coordination;
 using CommandKind = RxRaft.DistributedLock.Wire.Command.KindOneofCase;
 using ResultKind = RxRaft.DistributedLock.Wire.Result.KindOneofCase;
 

@@ -1,6 +1,6 @@
 using System.Buffers;
 using LanguageExt;
-using RxRaft.Hosting;
+using RxRaft.Coordination;
 
 namespace RxRaft.DistributedLock;
 

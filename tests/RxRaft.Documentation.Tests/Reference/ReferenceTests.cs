@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using RxRaft.Coordination;
 using RxRaft.Hosting;
 
 namespace RxRaft.Documentation;

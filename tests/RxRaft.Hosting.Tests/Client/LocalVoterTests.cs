@@ -7,6 +7,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using RxRaft.Coordination;
 using RxRaft.Hosting;
 using RxRaft.Hosting.Parts;
 using ListClient = RxRaft.IRaftClient<LanguageExt.Arr<string>, string, int>;

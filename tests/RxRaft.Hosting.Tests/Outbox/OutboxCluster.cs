@@ -3,8 +3,6 @@ using System.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Reactive.Testing;
-using RxRaft.Testing;
 
 namespace RxRaft.Hosting;
 
@@ -44,15 +42,13 @@ internal sealed class TestHandler(Func<OutboxItem<string>, Term, CancellationTok
 }
 
 /// <summary>Three simulated hosts with an outbox, whose handler is a function of the test.</summary>
-internal sealed class OutboxCluster : IDisposable
+internal sealed class OutboxCluster : VirtualCluster
 {
     public OutboxCluster(
         Func<Delivery, Task>? deliver = null, Func<string, PostCommand>? done = null, Action<RaftOptions>? configure = null,
         Func<NodeId, int>? getPriority = null, OutboxOptions? limits = null)
     {
-        var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1) with { MaxClockDrift = 0 };
-        Cluster = new(options.WithServices(Register), new TestScheduler());
-        Cluster.Start();
+        Create(Defaults with { MaxClockDrift = 0 }, Register).Start();
         Run(5);
 
         void Register(NodeId node, IServiceCollection services)
@@ -72,8 +68,6 @@ internal sealed class OutboxCluster : IDisposable
         }
     }
 
-    public SimulatedCluster Cluster { get; }
-
     private TimeSpan Now => Cluster.Now;
 
     /// <summary>Every call of a handler.</summary>
@@ -83,23 +77,21 @@ internal sealed class OutboxCluster : IDisposable
 
     public IEnumerable<string> Texts => Deliveries.Select(delivery => delivery.Item.Value);
 
-    public RaftNode<Outbox<string>, PostCommand, int> Leader => Cluster.GetNode<Outbox<string>, PostCommand, int>(Cluster.Leader.Single());
+    public RaftNode<Outbox<string>, PostCommand, int> LeaderNode => Cluster.GetNode<Outbox<string>, PostCommand, int>(Leader);
 
-    public NodeId Follower => Cluster.RunningNodes.First(node => node != Leader.Id);
-
-    public IEnumerable<string> Waiting => Leader.ReadStale().State.Items.Select(item => item.Value);
+    public IEnumerable<string> Waiting => LeaderNode.ReadStale().State.Items.Select(item => item.Value);
 
     public OutboxCluster Add(params string[] texts) => Propose(new(texts));
 
     public OutboxCluster Propose(PostCommand command)
     {
-        _ = Leader.ProposeAsync(command);
+        _ = LeaderNode.ProposeAsync(command);
         return this;
     }
 
     public OutboxCluster Run(double seconds)
     {
-        Cluster.RunFor(TimeSpan.FromSeconds(seconds));
+        Advance(seconds);
         return this;
     }
 
@@ -109,6 +101,4 @@ internal sealed class OutboxCluster : IDisposable
         var times = Deliveries.Where(delivery => delivery.Item.Value == text).Select(delivery => delivery.At).ToList();
         return times.Zip(times.Skip(1), (first, second) => (int)Math.Round((second - first).TotalSeconds));
     }
-
-    public void Dispose() => Cluster.Dispose();
 }

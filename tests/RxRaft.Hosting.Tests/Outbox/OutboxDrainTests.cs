@@ -32,13 +32,13 @@ public sealed class OutboxDrainTests
     public void Drain_serves_commands_and_ends_after_five_seconds(HandOver kind)
     {
         using var post = Create(delivery => delivery.Sleep(1000, obeysToken: false)).Add("a").Run(0.5);
-        var old = post.Leader.Id;
+        var old = post.Leader;
         Begin(post, kind);
 
         Assert.Equal(["a", "b"], post.Run(4.5).Add("b").Run(0.3).Waiting);
         Assert.Equal(["a"], post.Texts);
-        Assert.Equal(old, post.Leader.Id);
-        Assert.NotEqual(old, post.Run(4).Leader.Id);
+        Assert.Equal(old, post.Leader);
+        Assert.NotEqual(old, post.Run(4).Leader);
     }
 
     [Theory]
@@ -61,7 +61,7 @@ public sealed class OutboxDrainTests
     public void Idle_outbox_does_not_delay_a_transfer()
     {
         using var post = new OutboxCluster();
-        var transfer = post.Leader.Operators.TryTransferLeadership(post.Follower);
+        var transfer = post.LeaderNode.Operators.TryTransferLeadership(post.Follower);
 
         post.Cluster.Await(transfer, TimeSpan.FromMilliseconds(100));
     }
@@ -70,14 +70,14 @@ public sealed class OutboxDrainTests
     public void Work_continues_after_a_transfer_that_fails_and_is_drained_again_for_the_next()
     {
         using var post = Create(delivery => delivery.Sleep(0.4)).Add(Backlog).Run(0.5);
-        var (old, dead) = (post.Leader, post.Follower);
+        var (old, dead) = (post.LeaderNode, post.Follower);
         post.Cluster.Kill(dead);
         _ = old.Operators.TryTransferLeadership(dead);
         Assert.InRange(post.Run(4).Deliveries.Count, 64, 150);
 
         Begin(post, HandOver.Transfer);
         Assert.Equal(Backlog.Order(), post.Run(10).Texts.Order());
-        Assert.NotEqual(old.Id, post.Leader.Id);
+        Assert.NotEqual(old.Id, post.Leader);
     }
 
     [Fact]
@@ -98,13 +98,13 @@ public sealed class OutboxDrainTests
         switch (kind)
         {
             case HandOver.Shutdown:
-                post.Cluster.Stop(post.Leader.Id);
+                post.Cluster.Stop(post.Leader);
                 break;
             case HandOver.Transfer:
-                _ = post.Leader.Operators.TryTransferLeadership(post.Follower);
+                _ = post.LeaderNode.Operators.TryTransferLeadership(post.Follower);
                 break;
             case HandOver.Removal:
-                _ = post.Leader.Operators.TryRemoveMember(post.Leader.Id);
+                _ = post.LeaderNode.Operators.TryRemoveMember(post.Leader);
                 break;
             case HandOver.PreferredLeader:
                 preferred = post.Follower;

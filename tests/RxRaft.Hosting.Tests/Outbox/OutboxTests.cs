@@ -19,7 +19,7 @@ public sealed class OutboxTests
 
         Assert.Equal(["a", "b", "c"], post.Texts.Order());
         Assert.Equal(3, post.Deliveries.DistinctBy(delivery => delivery.Item.Key).Count());
-        Assert.All(post.Deliveries, delivery => Assert.Equal((post.Leader.Id, post.Leader.Status.Term), (delivery.Node, delivery.Term)));
+        Assert.All(post.Deliveries, delivery => Assert.Equal((post.Leader, post.LeaderNode.Status.Term), (delivery.Node, delivery.Term)));
         Assert.Equal(3, post.DisposedCount);
         Assert.Empty(post.Waiting);
     }
@@ -28,7 +28,7 @@ public sealed class OutboxTests
     public void Work_of_a_leader_that_is_cut_off_is_cancelled_and_repeated_with_the_same_key_in_a_higher_term()
     {
         using var post = new OutboxCluster(delivery => delivery.Sleep(20)).Add("a").Run(1);
-        post.Cluster.Network.IsolateNode(post.Leader.Id);
+        post.Cluster.Network.IsolateNode(post.Leader);
         post.Cluster.TryRunUntil(_ => post.Deliveries.Count > 1, TimeSpan.FromSeconds(10));
 
         Assert.Equal([true, false], post.Deliveries.Select(delivery => delivery.Token.IsCancellationRequested));
@@ -46,7 +46,7 @@ public sealed class OutboxTests
             onDelivery();
             return Task.CompletedTask;
         });
-        var old = post.Leader.Id;
+        var old = post.Leader;
         onDelivery = () =>
         {
             onDelivery = () => { };
@@ -63,13 +63,13 @@ public sealed class OutboxTests
     public void New_leader_does_not_work_on_a_state_that_lacks_committed_commands()
     {
         using var post = new OutboxCluster(delivery => delivery.Sleep(0.5)).Add("a").Run(0.4);
-        var (old, next) = (post.Leader, post.Cluster.Nodes.First(node => node != post.Leader.Id));
+        var (old, next) = (post.LeaderNode, post.Cluster.Nodes.First(node => node != post.Leader));
         post.Cluster.FreezeStateMachine(next, TimeSpan.FromSeconds(1));
         post.Run(0.3);
         _ = old.Operators.TryTransferLeadership(next);
         post.Run(3);
 
-        Assert.Equal(next, post.Leader.Id);
+        Assert.Equal(next, post.Leader);
         Assert.Equal(["a"], post.Texts);
     }
 
@@ -89,12 +89,12 @@ public sealed class OutboxTests
     public void Item_that_keeps_failing_is_visible_until_a_command_removes_it()
     {
         using var post = new OutboxCluster(FailIfBad).Add("x:bad", "x:2").Run(59);
-        Assert.Empty(post.Leader.Status.Alarms);
+        Assert.Empty(post.LeaderNode.Status.Alarms);
 
-        var (key, alarm) = (post.Deliveries[0].Item.Key, Assert.Single(post.Run(2).Leader.Status.Alarms));
+        var (key, alarm) = (post.Deliveries[0].Item.Key, Assert.Single(post.Run(2).LeaderNode.Status.Alarms));
         Assert.Equal(AlarmKind.OutboxStuck, alarm.Kind);
         Assert.Equal($"The outbox item {key} has waited for more than 00:01:00: its handler throws IOException: secret", alarm.Message);
-        var health = post.Cluster.Invoke(post.Leader.Id, services => services.GetRequiredService<HealthCheckService>().CheckHealthAsync());
+        var health = post.Cluster.Invoke(post.Leader, services => services.GetRequiredService<HealthCheckService>().CheckHealthAsync());
         var report = post.Cluster.Await(health, TimeSpan.FromSeconds(1));
         Assert.Equal(HealthStatus.Degraded, report.Status);
         Assert.Equal("Alarm OutboxStuck: the node's log names the cause", report.Entries.Single().Value.Description);
@@ -102,7 +102,7 @@ public sealed class OutboxTests
         Assert.Equal(61, Measure<double>(post, "age"), tolerance: 0.5);
 
         post.Propose(new(Remove: key)).Run(0.5);
-        Assert.Empty(post.Leader.Status.Alarms);
+        Assert.Empty(post.LeaderNode.Status.Alarms);
         Assert.Empty(post.Waiting);
     }
 
@@ -130,7 +130,7 @@ public sealed class OutboxTests
 
         Assert.Equal(["a"], post.Texts);
         Assert.Equal(6, commandCount);
-        Assert.Contains("its work is done, but its removal fails with", Assert.Single(post.Leader.Status.Alarms).Message);
+        Assert.Contains("its work is done, but its removal fails with", Assert.Single(post.LeaderNode.Status.Alarms).Message);
     }
 
     [Fact]
@@ -142,7 +142,7 @@ public sealed class OutboxTests
         post.Add("deaf", "slow").Run(14);
 
         Assert.Equal([4, 5], post.GetBackoffs("slow"));
-        Assert.Contains("hangs", Assert.Single(post.Leader.Status.Alarms).Message);
+        Assert.Contains("hangs", Assert.Single(post.LeaderNode.Status.Alarms).Message);
     }
 
     [Fact]
@@ -173,7 +173,7 @@ public sealed class OutboxTests
             delivery => delivery.Sleep(4, obeysToken: false),
             limits: new() { HandlerTimeout = TimeSpan.FromSeconds(3), AlarmAge = TimeSpan.FromSeconds(6) });
 
-        var alarm = Assert.Single(post.Add("a").Run(7).Leader.Status.Alarms);
+        var alarm = Assert.Single(post.Add("a").Run(7).LeaderNode.Status.Alarms);
 
         Assert.Contains("may be done, and will be repeated: raise OutboxOptions.HandlerTimeout", alarm.Message);
     }
@@ -211,9 +211,9 @@ public sealed class OutboxTests
         using var post = new OutboxCluster(
             delivery => delivery.Sleep(delivery.Item.Receiver == "dead" ? 1000 : 0, obeysToken: false),
             limits: new() { ReceiverConcurrency = 2 });
-        var first = post.Add("1@dead", "2@dead", "3@dead").Run(1).Leader.Id;
-        _ = post.Leader.Operators.TryTransferLeadership(post.Follower);
-        _ = post.Run(6).Leader.Operators.TryTransferLeadership(first);
+        var first = post.Add("1@dead", "2@dead", "3@dead").Run(1).Leader;
+        _ = post.LeaderNode.Operators.TryTransferLeadership(post.Follower);
+        _ = post.Run(6).LeaderNode.Operators.TryTransferLeadership(first);
         post.Run(6).Add("4@healthy").Run(0.2);
 
         Assert.Equal(["1@dead", "2@dead", "4@healthy"], post.Deliveries.Where(call => call.Node == first).Select(call => call.Item.Value));
@@ -353,7 +353,7 @@ public sealed class OutboxTests
     private static Task FailIfBad(Delivery delivery) =>
         delivery.Item.Value.EndsWith("bad", StringComparison.Ordinal) ? throw new IOException("secret") : Task.CompletedTask;
 
-    private static T Measure<T>(OutboxCluster post, string name) where T : struct => post.Cluster.Invoke(post.Leader.Id, services =>
+    private static T Measure<T>(OutboxCluster post, string name) where T : struct => post.Cluster.Invoke(post.Leader, services =>
     {
         using var collector = new MetricCollector<T>(services.GetRequiredService<IMeterFactory>(), "RxRaft", $"rxraft.outbox.{name}");
         collector.RecordObservableInstruments();

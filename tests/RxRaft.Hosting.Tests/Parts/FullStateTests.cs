@@ -15,7 +15,7 @@ public sealed class FullStateTests : IDisposable
 {
     private const int PageBytes = 10_000;
 
-    private readonly PartCluster test = new(WithRoomFor(100));
+    private readonly VirtualCluster test = new(WithRoomFor(100));
 
     private ClusterStatus Status => test.Call(test.Follower, (RaftOperations operations) => operations.GetStatusAsync());
 

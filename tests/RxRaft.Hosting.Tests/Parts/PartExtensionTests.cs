@@ -73,12 +73,12 @@ public sealed class PartExtensionTests
         Assert.Equal($"drain {removed}.", Propose(nodes, "."));
     }
 
-    private static PartCluster Start(Action<RaftPartBuilder<string, string, string>> configure) =>
+    private static VirtualCluster Start(Action<RaftPartBuilder<string, string, string>> configure) =>
         new(services => services.AddRaft(_ => { }).AddPart(Notes.Part, configure));
 
-    private static string Propose(PartCluster nodes, string command) =>
+    private static string Propose(VirtualCluster nodes, string command) =>
         nodes.Call(nodes.Leader, (RaftOperations operations) => operations.ProposeAsync(Notes.Part, command));
 
-    private static Alarm[] GetAlarms(PartCluster nodes, NodeId node) =>
+    private static Alarm[] GetAlarms(VirtualCluster nodes, NodeId node) =>
         [.. nodes.Cluster[node].Status.Alarms.Where(alarm => alarm.Kind == Shouting)];
 }

@@ -1,6 +1,7 @@
 using System.Collections.Generic;
 using System.Linq;
 using Microsoft.Extensions.DependencyInjection;
+using RxRaft.Coordination;
 using RxRaft.Testing;
 using static RxRaft.Hosting.Simulation.ServiceCluster;
 using CounterClient = RxRaft.IRaftClient<int, int, int>;
@@ -17,7 +18,7 @@ public sealed class PartTests
     [InlineData(false)]
     public void Part_has_its_own_state_keys_streams_and_queries(bool isRemote)
     {
-        using var test = new PartCluster(AddBoth);
+        using var test = new VirtualCluster(AddBoth);
         var process = GetProcess(test, isRemote);
 
         Assert.Equal(5, test.Call(process, (CounterClient counter) => counter.ProposeAsync(5, "key")));
@@ -32,7 +33,7 @@ public sealed class PartTests
     [Fact]
     public void Disposing_a_part_leaves_its_node_running()
     {
-        using var test = new PartCluster(AddBoth);
+        using var test = new VirtualCluster(AddBoth);
         var node = test.Cluster[test.Leader];
 
         test.Cluster.Await(node.GetPart(Notes.Part).DisposeAsync());
@@ -44,7 +45,7 @@ public sealed class PartTests
     [Fact]
     public void Remote_client_keeps_the_client_of_a_part()
     {
-        using var test = new PartCluster(AddBoth);
+        using var test = new VirtualCluster(AddBoth);
 
         var client = test.Use(GetProcess(test, isRemote: true), (RaftClient<int, int, int> remote) => remote);
 
@@ -56,7 +57,7 @@ public sealed class PartTests
     [InlineData(false)]
     public void Feeds_have_only_their_own_commands_and_catch_up_past_the_others(bool isRemote)
     {
-        using var test = new PartCluster(AddBoth);
+        using var test = new VirtualCluster(AddBoth);
         var process = GetProcess(test, isRemote);
         List<FeedItem<int, int, int>> numbers = [];
         List<FeedItem<string, string, string>> texts = [];
@@ -81,7 +82,7 @@ public sealed class PartTests
     {
         var runs = 0;
         var query = new RaftQuery<string, int>("runs", _ => ++runs);
-        using var test = new PartCluster(services =>
+        using var test = new VirtualCluster(services =>
             AddMain(services).AddPart(new RaftPart<string, string, string>("notes", new Notes(), query)));
         test.Use(GetProcess(test, isRemote: true), (NotesClient notes) => notes.Observe(query).Subscribe());
         test.Advance(1);
@@ -96,7 +97,7 @@ public sealed class PartTests
     [Fact]
     public void Snapshot_has_all_parts_in_whatever_order_a_program_adds_them()
     {
-        using var test = new PartCluster(services => services.AddRaft(_ => { }).AddPart(Notes.Part).AddPart(CounterPart));
+        using var test = new VirtualCluster(services => services.AddRaft(_ => { }).AddPart(Notes.Part).AddPart(CounterPart));
         Add(test, S1, 7);
         test.Call(S1, (NotesClient notes) => notes.ProposeAsync("a", "key"));
         test.TakeSnapshots();
@@ -112,7 +113,7 @@ public sealed class PartTests
     [InlineData(false)]
     public void Part_becomes_active_when_a_rolling_upgrade_has_reached_all_nodes(bool hasMain)
     {
-        using var test = new PartCluster(services => AddNode(services, hasMain));
+        using var test = new VirtualCluster(services => AddNode(services, hasMain));
         test.TakeSnapshots();
 
         test.Deploy(services => AddNode(services, hasMain).AddPart(Notes.Part), S1, S2);
@@ -126,7 +127,7 @@ public sealed class PartTests
     [Fact]
     public void Part_has_the_same_clocks_whether_its_node_has_begun_with_a_snapshot_or_with_the_log()
     {
-        using var test = new PartCluster(services => AddMain(services));
+        using var test = new VirtualCluster(services => AddMain(services));
         Add(test, S1, 1);
         test.Advance(30);
         Add(test, S1, 1);
@@ -146,7 +147,7 @@ public sealed class PartTests
     [InlineData(false, false)]
     public void Node_that_lacks_an_active_part_says_so_and_loses_nothing(bool hasMain, bool hasSnapshot)
     {
-        using var test = new PartCluster(services => AddNode(services, hasMain).AddPart(Notes.Part));
+        using var test = new VirtualCluster(services => AddNode(services, hasMain).AddPart(Notes.Part));
         Write(test, S1, "a");
         if (hasSnapshot) test.TakeSnapshots();
 
@@ -165,7 +166,7 @@ public sealed class PartTests
     [InlineData(false)]
     public void Node_that_has_only_the_parts_stops_at_data_of_the_main_state_machine(bool hasSnapshot)
     {
-        using var test = new PartCluster(AddBoth);
+        using var test = new VirtualCluster(AddBoth);
         Add(test, S1, 1);
         if (hasSnapshot) test.TakeSnapshots();
 
@@ -179,7 +180,7 @@ public sealed class PartTests
     [InlineData(false)]
     public void Main_state_machine_takes_no_command_before_all_members_have_it(bool hasPart)
     {
-        using var test = new PartCluster(services => AddProgram(services, hasMain: false));
+        using var test = new VirtualCluster(services => AddProgram(services, hasMain: false));
         if (hasPart) Write(test, S1, "a");
 
         test.Deploy(services => AddProgram(services, hasMain: true), S3);
@@ -203,7 +204,7 @@ public sealed class PartTests
     [Fact]
     public void Rollback_to_a_program_without_any_state_machine_raises_alarms_and_keeps_the_data()
     {
-        using var test = new PartCluster(services => AddMain(services));
+        using var test = new VirtualCluster(services => AddMain(services));
         Add(test, S1, 7);
 
         test.Deploy(services => services.AddRaft(_ => { }), S1, S2, S3);
@@ -220,7 +221,7 @@ public sealed class PartTests
     [Fact]
     public void Release_can_be_rolled_back_while_its_new_state_machines_have_had_no_command()
     {
-        using var test = new PartCluster(services => services.AddRaft(_ => { }).AddPart(Notes.Part));
+        using var test = new VirtualCluster(services => services.AddRaft(_ => { }).AddPart(Notes.Part));
         test.Deploy(services => AddMain(services).AddPart(Notes.Part).AddWorkers().AddSettings(), S1, S2, S3);
         test.Call(S1, (CounterClient counter) => counter.ReadStateAsync());
         Write(test, S1, "a");
@@ -234,7 +235,7 @@ public sealed class PartTests
     [Fact]
     public void New_state_machine_that_begins_with_a_timer_needs_no_caller()
     {
-        using var test = new PartCluster(services => services.AddRaft(_ => { }));
+        using var test = new VirtualCluster(services => services.AddRaft(_ => { }));
 
         test.Deploy(services => services.AddRaft(_ => { }, new Ticker(start: 4_999)), S1, S2, S3);
         test.Advance(70);
@@ -245,7 +246,7 @@ public sealed class PartTests
     [Fact]
     public void Status_shows_the_levels_of_the_parts_of_idle_clients()
     {
-        using var test = new PartCluster(AddBoth);
+        using var test = new VirtualCluster(AddBoth);
         foreach (var part in new[] { Notes.Part, new("notes", new Notes(maxLevel: 2)) })
         {
             var name = $"w{part.StateMachine.MaxFeatureLevel}";
@@ -262,7 +263,7 @@ public sealed class PartTests
     public void Feature_level_of_a_part_rises_alone_and_is_saved_in_a_snapshot()
     {
         var next = new RaftPart<string, string, string>("notes", new Notes(maxLevel: 2));
-        using var test = new PartCluster(AddBoth);
+        using var test = new VirtualCluster(AddBoth);
         Write(test, S1, "old");
 
         test.Deploy(services => AddMain(services).AddPart(next), S1, S2);
@@ -279,7 +280,7 @@ public sealed class PartTests
     [Fact]
     public void Limit_of_the_feature_level_holds_a_new_part_back()
     {
-        using var test = new PartCluster(services => AddMain(services));
+        using var test = new VirtualCluster(services => AddMain(services));
 
         test.Deploy(services => services.AddRaft(Limit, new Counter()).AddPart(Notes.Part), S1, S2, S3);
 
@@ -290,7 +291,7 @@ public sealed class PartTests
     [Fact]
     public void Timer_of_a_part_does_not_wait_for_all_those_of_the_main_state_machine()
     {
-        using var test = new PartCluster(services => services.AddRaft(_ => { }, new Ticker()).AddPart(Notes.Part));
+        using var test = new VirtualCluster(services => services.AddRaft(_ => { }, new Ticker()).AddPart(Notes.Part));
         Write(test, S1, "a?");
         test.Advance(50);
         Assert.Equal("a?", Read(test, S1));
@@ -304,7 +305,7 @@ public sealed class PartTests
     public void Nodes_compare_the_states_of_their_parts()
     {
         var drawn = 0;
-        using var test = new PartCluster(services =>
+        using var test = new VirtualCluster(services =>
             services.AddRaft(CheckOften).AddPart(new RaftPart<int, int, int>("odd", new Ticker(start: ++drawn / 3))));
 
         Add(test, S1, 1);
@@ -317,7 +318,7 @@ public sealed class PartTests
     [Fact]
     public void Serving_a_part_does_not_open_the_main_state_machine_to_clients()
     {
-        using var test = new PartCluster(services => services.AddRaft(_ => { }, new Counter()).AddPart(Notes.Part));
+        using var test = new VirtualCluster(services => services.AddRaft(_ => { }, new Counter()).AddPart(Notes.Part));
         var client = GetProcess(test, isRemote: true);
 
         Assert.Equal("a", Write(test, client, "a"));
@@ -328,7 +329,7 @@ public sealed class PartTests
     [Fact]
     public void Client_is_told_which_part_the_nodes_lack()
     {
-        using var test = new PartCluster(services => AddMain(services));
+        using var test = new VirtualCluster(services => AddMain(services));
         var client = test.Cluster.AddClient("w1", services => services.AddRaftClient(_ => { }).AddPart(Notes.Part));
 
         AssertRejected(RejectionCause.PartNotActive, "has no part 'notes'", () => Write(test, client, "a"));
@@ -373,17 +374,17 @@ public sealed class PartTests
 
     private static void AddBoth(IServiceCollection services) => AddMain(services).AddPart(Notes.Part);
 
-    private static object GetProcess(PartCluster test, bool isRemote) => isRemote
+    private static object GetProcess(VirtualCluster test, bool isRemote) => isRemote
         ? test.Cluster.AddClient("w1", services => services.AddRaftClient(_ => { }, new Counter()).AddPart(Notes.Part))
         : test.Follower;
 
-    private static int Add(PartCluster test, object process, int amount) =>
+    private static int Add(VirtualCluster test, object process, int amount) =>
         test.Call(process, (CounterClient counter) => counter.ProposeAsync(amount));
 
-    private static string Write(PartCluster test, object process, string text) =>
+    private static string Write(VirtualCluster test, object process, string text) =>
         test.Call(process, (NotesClient notes) => notes.ProposeAsync(text));
 
-    private static string Read(PartCluster test, object process) => test.Call(process, (NotesClient notes) => notes.ReadStateAsync());
+    private static string Read(VirtualCluster test, object process) => test.Call(process, (NotesClient notes) => notes.ReadStateAsync());
 
     private static void AssertRejected(RejectionCause cause, string reason, Action request)
     {

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Linq;
 using Microsoft.Extensions.DependencyInjection;
+using RxRaft.Coordination;
 using static RxRaft.Hosting.Simulation.ServiceCluster;
 using NamesClient = RxRaft.IRaftClient<string, string, int>;
 
@@ -9,7 +10,7 @@ namespace RxRaft.Hosting.Parts;
 /// <summary>Upgrades as an operator sees them. Level 2 turns names into lower case, and throws if two of them become equal.</summary>
 public sealed class UpgradeTests : IDisposable
 {
-    private readonly PartCluster test = new(Release(level: 1));
+    private readonly VirtualCluster test = new(Release(level: 1));
 
     private ClusterStatus Status => test.Call(test.Follower, (RaftOperations operations) => operations.GetStatusAsync());
 
@@ -48,7 +49,7 @@ public sealed class UpgradeTests : IDisposable
     [Fact]
     public void Migration_to_a_state_that_no_snapshot_could_hold_fails_its_dry_run()
     {
-        using var numbers = new PartCluster(services => services.AddRaft(_ => { }, new Reciprocal(level: 1)));
+        using var numbers = new VirtualCluster(services => services.AddRaft(_ => { }, new Reciprocal(level: 1)));
 
         numbers.Deploy(services => services.AddRaft(_ => { }, new Reciprocal(level: 2)), S1, S2, S3);
 

@@ -3,14 +3,13 @@ using System.Linq;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Testing;
-using Microsoft.Reactive.Testing;
 using RxRaft.Testing;
 using IWallets = RxRaft.IRaftClient<RxRaft.Hosting.Queries.Wallets, RxRaft.Hosting.Queries.WalletCommand, int>;
 
 namespace RxRaft.Hosting.Queries;
 
 /// <summary>Three hosted nodes with the wallets, and a remote client, in virtual time.</summary>
-public abstract class WalletCluster : IDisposable
+public abstract class WalletCluster : VirtualCluster
 {
     private readonly FakeLogCollector log = new();
     private SimulatedClient client = null!;
@@ -18,20 +17,10 @@ public abstract class WalletCluster : IDisposable
     /// <remarks>Under load, queries also pause and skip states.</remarks>
     private protected enum Mode { Simulation, Development, Production, UnderLoad }
 
-    private protected SimulatedCluster Cluster { get; private set; } = null!;
-
     private protected int MaxLevel { get; set; } = 1;
-
-    private protected NodeId Leader => Cluster.Leader.Single();
 
     private protected IEnumerable<string> Reports =>
         log.GetSnapshot().Where(record => record.Id.Name == "QueryKeysWrong").Select(record => record.Message);
-
-    public void Dispose()
-    {
-        Cluster.Dispose();
-        GC.SuppressFinalize(this);
-    }
 
     private protected static List<T> Collect<T>(IObservable<T> source)
     {
@@ -43,14 +32,14 @@ public abstract class WalletCluster : IDisposable
     private protected void Start(Mode mode, int seed = 1, RaftQuery[]? queries = null, int maxObservers = 10_000)
     {
         var random = new Random(seed);
-        var options = SimulatedClusterOptions.Create(nodes: 3, (ulong)seed).WithServices((_, services) => services
-            .AddLogging(logging => logging.AddProvider(new FakeLoggerProvider(log)))
-            .AddRaft(_ => { }, new WalletMachine(MaxLevel)).ServeClients(queries ?? WalletMachine.Queries),
-            failOnExceptions: queries is null);
-        Cluster = new(options with { CheckDeterminism = false, CustomizeNode = Customize }, new TestScheduler());
-        Cluster.Start();
+        var options = SimulatedClusterOptions.Create(nodes: 3, (ulong)seed) with { CheckDeterminism = false, CustomizeNode = Customize };
+        Create(options, Register, failOnExceptions: queries is null).Start();
         client = Cluster.AddClient("web", (IServiceCollection services) => services.AddRaftClient(_ => { }, new WalletMachine(2)));
         Advance(5);
+
+        void Register(NodeId node, IServiceCollection services) => services
+            .AddLogging(logging => logging.AddProvider(new FakeLoggerProvider(log)))
+            .AddRaft(_ => { }, new WalletMachine(MaxLevel)).ServeClients(queries ?? WalletMachine.Queries);
 
         RaftNodeOptions Customize(RaftNodeOptions node) => node with
         {
@@ -70,12 +59,10 @@ public abstract class WalletCluster : IDisposable
 
     private protected RaftNode<Wallets, WalletCommand, int> GetNode(NodeId node) => Cluster.GetNode<Wallets, WalletCommand, int>(node);
 
-    private protected T Use<T>(Func<IWallets, T> call) =>
-        Cluster.Invoke(client, services => call(services.GetRequiredService<IWallets>()));
+    private protected T Use<T>(Func<IWallets, T> call) => Use<IWallets, T>(client, call);
 
     /// <summary>Calls the remote client, or the first node.</summary>
-    private protected T Use<T>(bool isRemote, Func<IWallets, T> call) =>
-        isRemote ? Use(call) : Cluster.Invoke(Cluster.Nodes[0], services => call(services.GetRequiredService<IWallets>()));
+    private protected T Use<T>(bool isRemote, Func<IWallets, T> call) => Use<IWallets, T>(isRemote ? client : Cluster.Nodes[0], call);
 
     private protected List<long> Observe(RaftQuery<Wallets, int, long> query, int owner)
     {
@@ -89,6 +76,4 @@ public abstract class WalletCluster : IDisposable
         foreach (var result in Use(wallets => commands.Select(command => wallets.ProposeAsync(command)).ToList())) Cluster.Await(result);
         Advance(0.1);
     }
-
-    private protected void Advance(double seconds) => Cluster.RunFor(TimeSpan.FromSeconds(seconds));
 }

@@ -1,42 +1,34 @@
-using System.Collections.Generic;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Reactive.Testing;
 using RxRaft.Testing;
 
 namespace RxRaft.Hosting.Simulation;
 
 /// <summary>Three simulated nodes that serve a counter to clients. A fourth one waits to be added.</summary>
-internal sealed class ClientCluster : IDisposable
+internal sealed class ClientCluster : VirtualCluster
 {
     public static readonly RaftQuery<int, int> Total = new("total", total => total);
     public static readonly NodeId Spare = new(4);
 
     public ClientCluster(bool servesClients = true)
     {
-        var options = SimulatedClusterOptions.Create(nodes: 3, seed: 1) with
+        var options = Defaults with
         {
             NewMembers = [Spare],
             MaxClockDrift = 0.04,
             Storage = StorageFaults.None with { CanFillUp = true },
         };
-        Cluster = new(options.WithServices(Register), new TestScheduler());
-        Transcript.Describe(Cluster).Subscribe(Lines.Add);
-        Cluster.Start();
+        Create(options, Register).Start();
 
         void Register(NodeId node, IServiceCollection services)
         {
-            var raft = services.AddRaft(own => own.Cluster = "counter", new ServiceCluster.Counter());
+            var raft = services.AddRaft(own => own.Cluster = "counter", new Counter());
             if (servesClients) raft.ServeClients(Total);
         }
     }
 
-    public SimulatedCluster Cluster { get; }
-
-    public List<string> Lines { get; } = [];
-
     public static void AddCounter(IServiceCollection services) =>
-        services.AddRaftClient(TestOptions.CreateSection(), new ServiceCluster.Counter());
+        services.AddRaftClient(TestOptions.CreateSection(), new Counter());
 
     /// <summary>Adds a client that is connected to the leader, and has a session.</summary>
     public SimulatedClient Connect(string name = "w1")
@@ -46,12 +38,7 @@ internal sealed class ClientCluster : IDisposable
         return client;
     }
 
-    public T Call<T>(SimulatedClient client, Func<IRaftClient<int, int, int>, T> call) =>
-        Cluster.Invoke(client, services => call(services.GetRequiredService<IRaftClient<int, int, int>>()));
+    public T Call<T>(SimulatedClient client, Func<IRaftClient<int, int, int>, T> call) => Use(client, call);
 
     public Task<int> Propose(SimulatedClient client, int amount) => Call(client, counter => counter.ProposeAsync(amount));
-
-    public void Advance(double seconds) => Cluster.RunFor(TimeSpan.FromSeconds(seconds));
-
-    public void Dispose() => Cluster.Dispose();
 }

@@ -5,13 +5,12 @@ using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Reactive.Testing;
 using RxRaft.Testing;
 
 namespace RxRaft.Hosting.Simulation;
 
 /// <summary>A simulated cluster with a replicated counter, whose services are functions of the test that write notes.</summary>
-internal sealed class ServiceCluster : IDisposable
+internal sealed class ServiceCluster : VirtualCluster
 {
     public static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
     public static readonly NodeId S1 = new(1), S2 = new(2), S3 = new(3);
@@ -23,28 +22,21 @@ internal sealed class ServiceCluster : IDisposable
         bool failOnExceptions = true, Action<IServiceCollection>? register = null, double maxClockDrift = 0)
     {
         var options = SimulatedClusterOptions.Create(nodes, seed) with { MaxClockDrift = maxClockDrift };
-        Cluster = new(options.WithServices(Register, failOnExceptions), Scheduler);
-        Transcript.Describe(Cluster).Subscribe(Lines.Add);
+        Create(options, Register, failOnExceptions);
 
         void Register(NodeId node, IServiceCollection services)
         {
             register?.Invoke(services);
             var raft = services.AddRaft(_ => { }, new Counter());
             if (leader is not null)
-                raft.AddLeaderService<Leader>().Services.AddScoped(provider => new Leader(stop => leader(new(this, node, provider, stop))));
+                raft.AddLeaderService<LeaderWork>().Services
+                    .AddScoped(provider => new LeaderWork(stop => leader(new(this, node, provider, stop))));
             if (background is not null)
                 services.AddHostedService(provider => new Background(stop => background(new(this, node, provider, stop))));
         }
     }
 
-    public TestScheduler Scheduler { get; } = new();
-
-    public SimulatedCluster Cluster { get; }
-
     public List<(TimeSpan At, NodeId Node, string Text)> Notes { get; } = [];
-
-    /// <summary>The transcript.</summary>
-    public List<string> Lines { get; } = [];
 
     public IEnumerable<string> Texts => Notes.Select(note => note.Text);
 
@@ -55,19 +47,10 @@ internal sealed class ServiceCluster : IDisposable
         return Advance(seconds);
     }
 
-    public ServiceCluster Advance(double seconds)
+    public new ServiceCluster Advance(double seconds)
     {
         Scheduler.AdvanceBy((seconds * Second).Ticks);
         return this;
-    }
-
-    public void Dispose() => Cluster.Dispose();
-
-    public sealed class Counter : JsonStateMachine<int, int, int>
-    {
-        public override int InitialState => 0;
-
-        public override (int State, int Result) Apply(int state, int command, ApplyContext context) => (state + command, state + command);
     }
 
     private sealed class Background(Func<CancellationToken, Task> run) : BackgroundService
@@ -75,7 +58,7 @@ internal sealed class ServiceCluster : IDisposable
         protected override Task ExecuteAsync(CancellationToken stoppingToken) => run(stoppingToken);
     }
 
-    private sealed class Leader(Func<CancellationToken, Task> run) : BackgroundService
+    private sealed class LeaderWork(Func<CancellationToken, Task> run) : BackgroundService
     {
         protected override Task ExecuteAsync(CancellationToken stoppingToken) => run(stoppingToken);
     }

@@ -23,7 +23,7 @@ public sealed class SimulatedClientTests : IDisposable
     {
         var section = TestOptions.CreateSection(("Cluster", "shop"), ("Addresses:0", "db.example:1"), ("Tls:CertificatePath", "no.pem"));
 
-        var worker = Cluster.AddClient("w1", services => services.AddRaftClient(section, new ServiceCluster.Counter()));
+        var worker = Cluster.AddClient("w1", services => services.AddRaftClient(section, new Counter()));
 
         Assert.Equal(5, test.Cluster.Await(test.Propose(worker, 5)));
         Assert.DoesNotContain(test.Lines, line => line.Contains("w1  Warning", StringComparison.Ordinal));

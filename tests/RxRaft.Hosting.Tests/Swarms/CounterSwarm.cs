@@ -1,6 +1,5 @@
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
-using RxRaft.Hosting.Simulation;
 using RxRaft.Testing;
 
 namespace RxRaft.Hosting.Swarms;
@@ -13,12 +12,12 @@ internal static class CounterSwarm
     public static Swarm WithCounter(this Swarm swarm, int nodes = 1, Action<RaftBuilder>? register = null) =>
         swarm.Without(Faults.Default).WithNodes(nodes, (_, services) =>
         {
-            var raft = services.AddRaft(_ => { }, new ServiceCluster.Counter()).ServeClients();
+            var raft = services.AddRaft(_ => { }, new Counter()).ServeClients();
             register?.Invoke(raft);
         });
 
     public static Swarm WithCounterClients(this Swarm swarm, int count) =>
-        swarm.WithClients(count, services => services.AddRaftClient(_ => { }, new ServiceCluster.Counter()));
+        swarm.WithClients(count, services => services.AddRaftClient(_ => { }, new Counter()));
 
     public static Task<int> IncrementAsync(IServiceProvider services) =>
         services.GetRequiredService<IRaftClient<int, int, int>>().ProposeAsync(1);

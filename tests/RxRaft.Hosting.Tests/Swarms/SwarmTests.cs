@@ -3,7 +3,6 @@ using System.Linq;
 using System.Reactive.Disposables;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
-using RxRaft.Hosting.Simulation;
 using RxRaft.Testing;
 using static RxRaft.Hosting.Swarms.CounterSwarm;
 
@@ -14,7 +13,7 @@ public sealed class SwarmTests
 {
     private static readonly Fault[] Harmless = [.. "abcdefg".Select(name => new Fault($"harmless {name}", _ => { }))];
 
-    private static readonly WorkloadDefinition<int, int, int> Workload = new(new ServiceCluster.Counter(), (_, _, _) => 1);
+    private static readonly WorkloadDefinition<int, int, int> Workload = new(new Counter(), (_, _, _) => 1);
 
     [Fact]
     public void Seed_repeats_its_trace()

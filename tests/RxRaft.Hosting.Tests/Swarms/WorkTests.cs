@@ -6,7 +6,7 @@ using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using RxRaft.Hosting.Simulation;
+using RxRaft.Coordination;
 using RxRaft.Testing;
 using static RxRaft.Hosting.Swarms.CounterSwarm;
 
@@ -30,7 +30,7 @@ public sealed class WorkTests
     public void Job_that_never_runs_fails_the_test() => AssertBreaks(RuleKind.Liveness, "registered work runs", swarm =>
         swarm.WithCounter().WithClients(1, services => services
             .AddSingleton<Func<Work, Task>>(_ => Task.CompletedTask)
-            .AddRaftClient(_ => { }, new ServiceCluster.Counter()).AddJob<Work>("report", Nightly)));
+            .AddRaftClient(_ => { }, new Counter()).AddJob<Work>("report", Nightly)));
 
     [Fact]
     [Trait(Category.Name, Category.Slow)]

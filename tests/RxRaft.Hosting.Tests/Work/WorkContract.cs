@@ -8,6 +8,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Reactive.Testing;
+using RxRaft.Coordination;
 using RxRaft.Testing;
 
 namespace RxRaft.Hosting.Work;

@@ -4,6 +4,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
+using RxRaft.Coordination;
 using RxRaft.DistributedLock;
 using RxRaft.Hosting;
 using static RxRaft.Verification.Bank.Program;

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
+using RxRaft.Coordination;
 using RxRaft.Hosting;
 
 namespace RxRaft.Verification.Native;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Microsoft.Extensions.Options;
+using RxRaft.Coordination;
 using RxRaft.DistributedLock;
 using RxRaft.Hosting;
 

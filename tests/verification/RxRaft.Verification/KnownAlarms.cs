@@ -1,5 +1,5 @@
 using System.Collections.Generic;
-using RxRaft.Hosting;
+using RxRaft.Coordination;
 
 namespace RxRaft.Verification;
 

@@ -1,4 +1,4 @@
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>Continues a schedule from the next occurrence that the cluster has, which another process may have computed.</summary>
 /// <remarks>

@@ -1,7 +1,7 @@
 using System.Linq;
 using System.Text.RegularExpressions;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>Finds what the dialects of cron read in different ways. A job that runs on the wrong days raises no error by itself.</summary>
 internal static class CronSyntax

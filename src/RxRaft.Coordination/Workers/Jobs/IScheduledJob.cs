@@ -1,7 +1,7 @@
 using System.Threading;
 using System.Threading.Tasks;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>Work that runs on a schedule, in one process at a time. Add it with <c>AddJob</c>.</summary>
 public interface IScheduledJob

@@ -1,4 +1,4 @@
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>What the owner of a job needs in order to make its <see cref="JobCalendar"/>. The members are those of the job.</summary>
 /// <param name="SkipUntil">The occurrences up to this time, inclusive, will be skipped.</param>

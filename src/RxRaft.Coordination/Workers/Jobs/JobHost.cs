@@ -3,7 +3,7 @@ using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>Keeps a process in a group with one partition, whose owner runs a job.</summary>
 internal sealed class JobHost<T>(IServiceProvider services, string group, JobSchedule schedule, JobOptions options) : IHostedService

@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>What happens to a <see cref="JobState"/>.</summary>
 internal abstract record JobInput

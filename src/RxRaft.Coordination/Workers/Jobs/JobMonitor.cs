@@ -1,6 +1,6 @@
 using System.Linq;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>Derives the alarms of jobs from the replicated state.</summary>
 internal static class JobMonitor

@@ -1,4 +1,4 @@
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>How a job is retried, how late it may start, and how long it may take. <c>AddJob</c> checks the ranges.</summary>
 public sealed class JobOptions : WorkOptions

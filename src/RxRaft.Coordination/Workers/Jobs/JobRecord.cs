@@ -1,7 +1,7 @@
 using System.Collections.Generic;
 using System.Text.Json.Serialization;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>How an occurrence of a job has ended, or several in a row that were skipped. Times are the cluster's, in UTC.</summary>
 /// <param name="Occurrence">The time in the schedule; the first one if there are several.</param>

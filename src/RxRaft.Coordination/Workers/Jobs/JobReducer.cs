@@ -1,7 +1,7 @@
 using System.Linq;
-using Next = RxRaft.Decision<RxRaft.Hosting.JobState, RxRaft.Hosting.JobEffect>;
+using Next = RxRaft.Decision<RxRaft.Coordination.JobState, RxRaft.Coordination.JobEffect>;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>All rules of a job. Each occurrence since its declaration ends in exactly one record: completed, given up or skipped.</summary>
 /// <remarks>The models are the schedules of Temporal, and Kubernetes' CronJob. A run is three steps: a tick, a start and an end.</remarks>

@@ -5,7 +5,7 @@ using System.Reactive.Threading.Tasks;
 using System.Threading;
 using System.Threading.Tasks;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>The work on the partition of a job. It brings the calendar, makes attempts and reports them. The cluster decides.</summary>
 /// <param name="execute">Calls the application's job.</param>

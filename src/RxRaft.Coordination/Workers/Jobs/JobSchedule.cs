@@ -1,6 +1,6 @@
 using Cronos;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>The occurrences of a job, in UTC. Only its owner computes them, because machines can have different rules for zones.</summary>
 /// <remarks>

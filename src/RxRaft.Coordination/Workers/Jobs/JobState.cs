@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>One job in the replicated state. <see cref="JobReducer"/> changes it. Times are on the cluster's wall clock.</summary>
 /// <remarks>Each occurrence is in exactly one place: after the cursor, queued, current, or recorded. It moves only in that order.</remarks>

@@ -1,7 +1,7 @@
 using System.Collections.Generic;
 using System.Linq;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>Turns the commands for jobs into inputs of their reducers, and carries out their effects.</summary>
 internal static class JobTable

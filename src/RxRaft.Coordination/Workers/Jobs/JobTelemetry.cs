@@ -2,7 +2,7 @@ using System.Collections.Generic;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>Traces and measures the attempts of jobs in one process. A listener that throws changes nothing about a job.</summary>
 internal sealed class JobTelemetry(IMeterFactory? meters = null)

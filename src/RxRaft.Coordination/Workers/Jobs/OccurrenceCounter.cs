@@ -4,7 +4,7 @@ using System.Linq;
 using System.Reactive.Linq;
 using System.Threading;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>Counts the occurrences of jobs that end while a node leads, from its first collection on. Thread-safe.</summary>
 /// <remarks>

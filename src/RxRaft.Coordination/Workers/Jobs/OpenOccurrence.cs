@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>The occurrence at which a job is working, from its first attempt to its record.</summary>
 internal sealed record OpenOccurrence(DateTimeOffset Occurrence)

@@ -2,7 +2,7 @@ using System.Collections.Generic;
 using System.Linq;
 using System.Text;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>What other processes and operators see of a replica with singleton services, such as <c>Shop: Fetcher, Mailer</c>.</summary>
 internal static class ProgramLabel

@@ -4,7 +4,7 @@ using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>Singleton services with a new instance for each run. Each fails and restarts by itself, and all move together.</summary>
 internal sealed class RestartableGroup(IServiceProvider provider, string name) : SingletonGroup(provider, name), IProxyTarget

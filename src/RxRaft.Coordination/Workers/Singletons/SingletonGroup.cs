@@ -4,7 +4,7 @@ using System.Reactive.Linq;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>The singleton services with one name. Their process is a member of a group of workers with one partition.</summary>
 internal abstract class SingletonGroup(IServiceProvider services, string name)

@@ -5,7 +5,7 @@ using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>Sorts the singleton services of a host by their names, and lets each name join its group of workers.</summary>
 internal sealed class SingletonGroups(IServiceProvider services, RaftWorkers workers, WorkerRegistration registration)

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Hosting;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>The options of one call of <c>AddSingletonService</c>.</summary>
 public sealed class SingletonOptions : WorkOptions

@@ -2,7 +2,7 @@ using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.Hosting;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>Takes the place of a singleton service among the hosted services. So the host constructs, watches and stops it.</summary>
 internal sealed class SingletonProxy<T>(SingletonGroups groups) : BackgroundService, IHostedLifecycleService, IAsyncDisposable

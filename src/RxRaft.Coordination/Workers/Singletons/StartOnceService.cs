@@ -3,7 +3,7 @@ using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
-namespace RxRaft.Hosting;
+namespace RxRaft.Coordination;
 
 /// <summary>The only instance of a singleton service in this process. The host stops it only if its group has started it.</summary>
 internal sealed class StartOnceService : IProxyTarget, IAsyncDisposable

@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Logging;
-using RxRaft.Hosting;
+using RxRaft.Coordination;
 using RxRaft.Protocol;
 
 namespace RxRaft.Testing;

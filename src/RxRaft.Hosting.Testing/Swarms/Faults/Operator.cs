@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using RxRaft.Coordination;
 using RxRaft.Hosting;
 
 namespace RxRaft.Testing;

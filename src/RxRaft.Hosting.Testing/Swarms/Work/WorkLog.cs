@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using RxRaft.Hosting;
+using RxRaft.Coordination;
 using RxRaft.Protocol;
 
 namespace RxRaft.Testing;

@@ -3,7 +3,7 @@ using System.Diagnostics;
 using System.Linq;
 using System.Reactive.Linq;
 using System.Threading.Tasks;
-using RxRaft.Hosting;
+using RxRaft.Coordination;
 using static System.FormattableString;
 
 namespace RxRaft.Benchmarks;

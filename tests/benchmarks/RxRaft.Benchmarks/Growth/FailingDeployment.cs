@@ -4,6 +4,7 @@ using System.IO;
 using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
+using RxRaft.Coordination;
 using RxRaft.Hosting;
 using static System.FormattableString;
 

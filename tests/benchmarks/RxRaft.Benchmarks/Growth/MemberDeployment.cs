@@ -4,6 +4,7 @@ using System.Reactive.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
+using RxRaft.Coordination;
 using RxRaft.Hosting;
 
 namespace RxRaft.Benchmarks;

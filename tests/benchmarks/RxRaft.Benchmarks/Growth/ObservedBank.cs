@@ -8,7 +8,7 @@ using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using RxRaft.Hosting;
+using RxRaft.Coordination;
 using Accounts = System.Collections.Immutable.ImmutableDictionary<string, long>;
 
 namespace RxRaft.Benchmarks;

@@ -6,7 +6,7 @@ using System.Reactive.Linq;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using RxRaft.Hosting;
+using RxRaft.Coordination;
 
 namespace RxRaft.Benchmarks;
 

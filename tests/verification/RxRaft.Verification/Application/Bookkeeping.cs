@@ -4,6 +4,7 @@ using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using RxRaft.Coordination;
 using RxRaft.Hosting;
 
 namespace RxRaft.Verification.Application;

@@ -2,7 +2,7 @@ using System.IO;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
-using RxRaft.Hosting;
+using RxRaft.Coordination;
 
 namespace RxRaft.Verification.Application;
 

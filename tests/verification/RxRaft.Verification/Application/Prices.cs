@@ -5,7 +5,7 @@ using System.Threading.Tasks;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
-using RxRaft.Hosting;
+using RxRaft.Coordination;
 
 namespace RxRaft.Verification.Application;
 

@@ -2,7 +2,7 @@ using System.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
-using RxRaft.Hosting;
+using RxRaft.Coordination;
 
 namespace RxRaft.Verification.Application;
 

@@ -1,7 +1,7 @@
 using System.IO;
 using System.Linq;
 using System.Threading.Tasks;
-using RxRaft.Hosting;
+using RxRaft.Coordination;
 
 namespace RxRaft.Verification;
 

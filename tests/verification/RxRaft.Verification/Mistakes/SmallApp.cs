@@ -2,6 +2,7 @@ using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using RxRaft.Coordination;
 using RxRaft.DistributedLock;
 using RxRaft.Hosting;
 

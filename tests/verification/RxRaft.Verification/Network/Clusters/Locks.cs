@@ -3,8 +3,8 @@ using System.Linq;
 using System.Reactive.Concurrency;
 using System.Threading.Tasks;
 using Microsoft.Extensions.Logging.Abstractions;
+using RxRaft.Coordination;
 using RxRaft.DistributedLock;
-using RxRaft.Hosting;
 
 namespace RxRaft.Verification.Network;
 

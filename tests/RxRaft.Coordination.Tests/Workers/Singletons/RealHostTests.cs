@@ -1,0 +1,119 @@
+using System.Reactive.Linq;
+using System.Threading;
+using System.Threading.Tasks;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
+
+namespace RxRaft.Coordination;
+
+/// <summary>Singleton services in real hosts: mistakes at the start, and the processes that must not exit.</summary>
+public sealed class RealHostTests
+{
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
+
+    private readonly TaskCompletionSource<CancellationToken> started = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task Lost_lease_means_nothing_with_a_local_voter(bool hasNode)
+    {
+        using var host = Build("Development", services => (hasNode ? services.AddRaft(_ => { }) : services.AddRaftClient(_ => { }))
+            .AddSingletonService<Service>("s", work => work.CanRestart = false));
+        var stoppingToken = await StartAsync(host);
+        var tokens = host.Services.GetRequiredService<RaftWorkers>().ObserveOwners("service:s").SelectMany(owners => owners);
+        var first = await tokens.FirstAsync();
+
+        LoseLease(host);
+        await tokens.FirstAsync(owner => owner.FencingToken > first.FencingToken).Timeout(MaxWait);
+
+        Assert.False(stoppingToken.IsCancellationRequested);
+        await host.StopAsync();
+        Assert.True(stoppingToken.IsCancellationRequested);
+    }
+
+    [Fact]
+    public async Task Lost_lease_stops_only_the_host_in_a_test_runner()
+    {
+        using var voter = Build("Development", services => services.AddRaft(_ => { }).AddWorkers());
+        await voter.StartAsync();
+        using var host = Build("Testing", services =>
+            services.AddRaftClient(_ => { }).AddSingletonService<Service>().Services.ConnectRaftClientsTo(voter.Services));
+        var stoppingToken = await StartAsync(host);
+
+        LoseLease(host);
+        await host.WaitForShutdownAsync().WaitAsync(MaxWait);
+
+        Assert.True(stoppingToken.IsCancellationRequested);
+    }
+
+    [Fact]
+    public void Host_without_its_hosted_services_needs_no_cluster()
+    {
+        using var host = Build("Testing", services =>
+            services.AddRaftClient(_ => { }).AddSingletonService<Service>().Services.RemoveAll<IHostedService>());
+
+        Assert.Null(Record.Exception(host.Start));
+    }
+
+    [Fact]
+    public void Voter_must_choose() =>
+        AssertRefused("Pass work => work.CanRestart = true", services => services.AddRaft(_ => { }).AddSingletonService<Service>());
+
+    [Fact]
+    public void Services_with_one_name_must_make_the_same_choice() => AssertRefused("give one a name of its own", services =>
+        services.AddRaftClient(_ => { }).AddSingletonService<Service>().AddSingletonService<Hasty>(work => work.CanRestart = true));
+
+    [Fact]
+    public void Constructor_gets_no_fencing_token() =>
+        AssertRefused("read it in StartAsync or ExecuteAsync", services => services.AddRaftClient(_ => { }).AddSingletonService<Hasty>());
+
+    [Fact]
+    public void Leader_service_must_not_be_hosted_too() => AssertRefused("remove AddHostedService<Service>", services =>
+        services.AddHostedService<Service>().AddRaft(_ => { }).AddLeaderService<Service>());
+
+    [Fact]
+    public void Leader_service_needs_a_new_instance_for_each_run() => AssertRefused("remove AddSingleton<Service>", services =>
+        services.AddSingleton<Service>().AddRaft(_ => { }).AddLeaderService<Service>());
+
+    private static void LoseLease(IHost host)
+    {
+        var keeper = host.Services.GetRequiredKeyedService<LeaseKeeper>("workers");
+        keeper.Step(new LeaseInput.Ended(((LocalLease)keeper.Schedule.Lease).Number, "the process was paused"));
+    }
+
+    private void AssertRefused(string remedy, Action<IServiceCollection> register)
+    {
+        using var host = Build("Development", register);
+
+        Assert.Contains(remedy, Assert.Throws<InvalidOperationException>(host.Start).Message);
+    }
+
+    private async Task<CancellationToken> StartAsync(IHost host)
+    {
+        await host.StartAsync();
+        return await started.Task.WaitAsync(MaxWait);
+    }
+
+    private IHost Build(string environment, Action<IServiceCollection> register)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(new() { EnvironmentName = environment });
+        register(builder.Services.AddSingleton(started));
+        return builder.Build();
+    }
+
+    private sealed class Service(TaskCompletionSource<CancellationToken> started) : BackgroundService
+    {
+        protected override Task ExecuteAsync(CancellationToken stoppingToken)
+        {
+            started.SetResult(stoppingToken);
+            return Task.CompletedTask;
+        }
+    }
+
+    private sealed class Hasty(WorkContext work) : BackgroundService
+    {
+        private readonly long token = work.FencingToken;
+
+        protected override Task ExecuteAsync(CancellationToken stoppingToken) => Task.FromResult(token);
+    }
+}

@@ -1,0 +1,375 @@
+using System.Collections.Generic;
+using System.Linq;
+using System.Reactive.Linq;
+using System.Threading;
+using System.Threading.Tasks;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using RxRaft.Testing;
+
+namespace RxRaft.Coordination;
+
+/// <summary>By default, a singleton service keeps the contract of a hosted service, and its process ends with its ownership.</summary>
+public sealed class StartOnceTests : IDisposable
+{
+    private readonly WorkerFleet fleet = new();
+    private readonly List<string> events = [], unhealthy = [], hanging = [];
+    private readonly List<SimulationEvent.Logged> log = [];
+    private readonly List<long> tokens = [];
+    private string? brokenStep;
+
+    public StartOnceTests() => Cluster.Events.OfType<SimulationEvent.Logged>().Subscribe(log.Add);
+
+    private SimulatedCluster Cluster => fleet.Cluster;
+
+    /// <summary>The replicas in which <see cref="First"/> has started, in that order.</summary>
+    private string Starts => string.Concat(events.Where(one => one[2..] == "start First").Select(one => one[0]));
+
+    public void Dispose() => fleet.Dispose();
+
+    [Fact]
+    public void Standby_constructs_and_disposes_its_service_but_neither_starts_nor_stops_it()
+    {
+        Add("a");
+        Cluster.Stop(Add("b"));
+        fleet.Advance(1);
+
+        Assert.Equal(["b create First", "b dispose First"], events.Where(one => one[0] == 'b'));
+    }
+
+    [Fact]
+    public void Services_stop_in_the_order_of_the_host_and_their_successors_start_after_its_disposal()
+    {
+        var active = Add("a", raft =>
+        {
+            raft.AddSingletonService<First>().Services.AddHostedService<Plain>();
+            raft.AddSingletonService<Second>();
+        });
+        Add("b", raft => raft.AddSingletonService<First>().AddSingletonService<Second>());
+        events.Clear();
+
+        Cluster.Stop(active);
+        fleet.Advance(6.5);
+
+        Assert.Equal(
+            "a stop Second, a stop Plain, a stop First, a dispose Second, a dispose Plain, a dispose First, b start First, b start Second",
+            string.Join(", ", events));
+    }
+
+    [Theory, InlineData("cut"), InlineData("revoke"), InlineData("stop, cut"), InlineData("stop, revoke")]
+    public void Process_without_its_lease_exits_before_the_successor_starts(string faults)
+    {
+        var active = Add("a", raft => raft.AddSingletonService<First>().Services
+            .AddHostedService(own => new Slow(own.GetRequiredService<TimeProvider>(), stopSeconds: 25)));
+        Add("b");
+        if (faults.StartsWith("stop", StringComparison.Ordinal)) Cluster.Stop(active);
+        if (faults.EndsWith("cut", StringComparison.Ordinal)) Cluster.Isolate(active);
+        else fleet.Revoke(active);
+
+        Assert.True(Cluster.TryRunUntil(_ => Starts == "ab", TimeSpan.FromSeconds(11)));
+
+        Assert.False(Cluster.IsRunning(active));
+        Assert.StartsWith("This process exits", Assert.Single(log, line => line.Level is "Critical" or "Error").Message);
+    }
+
+    [Fact]
+    public void Successor_of_a_killed_process_has_a_higher_token()
+    {
+        var active = Add("a");
+        Add("b");
+
+        Cluster.Kill(active);
+        fleet.Advance(12);
+
+        Assert.Equal("ab", Starts);
+        Assert.True(tokens[1] > tokens[0]);
+    }
+
+    [Theory, InlineData(50, false), InlineData(1000, true)]
+    public void Successor_waits_for_a_slow_disposal_but_not_for_one_that_hangs(int seconds, bool exits)
+    {
+        var active = Add("a", raft => raft.AddSingletonService<First>().Services
+            .AddHostedService(own => new Slow(own.GetRequiredService<TimeProvider>(), disposalSeconds: seconds)));
+        Add("b");
+
+        Cluster.Stop(active);
+        Assert.True(Cluster.TryRunUntil(_ => Starts == "ab", TimeSpan.FromSeconds(73)));
+
+        Assert.False(Cluster.IsRunning(active));
+        Assert.Equal(exits, log.Exists(line => line.Level == "Critical"));
+    }
+
+    [Fact]
+    public void Slow_start_is_logged_and_does_not_use_up_the_progress_timeout_of_the_next_service()
+    {
+        var only = Add("a", raft => raft.AddSingletonService<Slow>()
+            .AddSingletonService<First>(work => work.ProgressTimeout = TimeSpan.FromSeconds(3)).Services
+            .AddScoped(own => new Slow(own.GetRequiredService<TimeProvider>(), startSeconds: 35)));
+
+        fleet.Advance(45);
+
+        Assert.Equal(("a", true), (Starts, Cluster.IsRunning(only)));
+        Assert.Single(log, line => line.Message.StartsWith("The start of Slow", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Outage_ends_only_the_active_replica_and_only_once()
+    {
+        var (active, standby) = (Add("a"), Add("b"));
+        Cluster.Schedule(TimeSpan.FromSeconds(12), () => Cluster.Restart(active));
+
+        fleet.InterruptCluster(seconds: 60);
+        fleet.Advance(15);
+
+        Assert.True(Cluster.IsRunning(active) && Cluster.IsRunning(standby));
+        Assert.Equal(2, Starts.Length);
+    }
+
+    [Fact]
+    public void Exits_in_repeated_outages_are_no_crash_loop()
+    {
+        var only = Add("a");
+        for (var outage = 1; outage <= 5; outage++)
+        {
+            fleet.InterruptCluster(seconds: 12);
+            Cluster.Restart(only);
+            fleet.Advance(6);
+
+            Assert.Equal(1 + outage, Starts.Length);
+        }
+    }
+
+    [Fact]
+    public void New_leader_or_replica_changes_nothing()
+    {
+        void Register(RaftClusterBuilder raft) => raft.AddSingletonService<First>("x").AddSingletonService<First>("y");
+        var active = Add("a", Register);
+
+        Add("b", Register);
+        Cluster.Crash(fleet.Leader);
+        fleet.Advance(30);
+
+        Assert.Equal(("aa", true), (Starts, Cluster.IsRunning(active)));
+    }
+
+    [Theory, InlineData("create"), InlineData("start"), InlineData("round")]
+    public void Exception_ends_the_host(string step)
+    {
+        brokenStep = step;
+
+        var only = Add("a");
+        fleet.Advance(5);
+
+        Assert.False(Cluster.IsRunning(only));
+        Assert.Contains(log, line => line.Exception is FormatException);
+    }
+
+    [Fact]
+    public void Host_that_ignores_exceptions_continues()
+    {
+        brokenStep = "round";
+
+        var only = Add("a", raft => raft.AddSingletonService<First>().Services
+            .Configure<HostOptions>(host => host.BackgroundServiceExceptionBehavior = BackgroundServiceExceptionBehavior.Ignore));
+        fleet.Advance(20);
+
+        Assert.Equal(("a", true), (Starts, Cluster.IsRunning(only)));
+        Assert.Single(log, line => line.Exception is FormatException);
+    }
+
+    [Fact]
+    public void Service_that_ends_one_host_after_the_other_raises_the_alarm()
+    {
+        brokenStep = "round";
+        SimulatedClient[] replicas = [Add("a"), Add("b")];
+        for (var second = 0; second < 70; second++)
+        {
+            foreach (var ended in replicas.Where(replica => !Cluster.IsRunning(replica))) Cluster.Restart(ended);
+            fleet.Advance(1);
+        }
+
+        Assert.Contains(nameof(FormatException), fleet.Alarm, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Progress_timeout_stops_the_host_although_another_service_makes_progress()
+    {
+        var only = Add("a", raft => raft.AddSingletonService<First>(work => work.ProgressTimeout = TimeSpan.FromSeconds(3))
+            .AddSingletonService<Second>(work => work.ProgressTimeout = TimeSpan.FromSeconds(20)));
+
+        fleet.Advance(15);
+        Assert.True(Cluster.IsRunning(only));
+
+        fleet.Advance(10);
+        Assert.False(Cluster.IsRunning(only));
+    }
+
+    [Fact]
+    public void Unhealthy_replica_stops_for_a_standby_that_stays_healthy()
+    {
+        var active = Add("a", AddChecked);
+        Add("b", AddChecked);
+
+        unhealthy.Add("a");
+        fleet.Advance(55);
+
+        Assert.Equal(("ab", false), (Starts, Cluster.IsRunning(active)));
+        Assert.Contains("a stop First", events);
+    }
+
+    [Theory, InlineData("a", "b"), InlineData("b", "a")]
+    public void Health_check_that_fails_everywhere_only_raises_the_alarm(string quick, string slow)
+    {
+        var active = Add("a", AddChecked);
+        Add("b", AddChecked);
+
+        unhealthy.Add(quick);
+        hanging.Add(slow);
+        fleet.Advance(90);
+        Assert.Contains("'self or database' is unhealthy in all replicas", fleet.Alarm, StringComparison.Ordinal);
+        Assert.Equal(HealthStatus.Degraded, FindStatus());
+
+        unhealthy.Clear();
+        hanging.Clear();
+        fleet.Advance(60);
+        Assert.Equal(("a", "", HealthStatus.Healthy), (Starts, fleet.Alarm, FindStatus()));
+
+        HealthStatus FindStatus() => Cluster.Await(Cluster.Invoke(active, own =>
+            own.GetRequiredService<HealthCheckService>().CheckHealthAsync(check => check.Name == "raft-workers"))).Status;
+    }
+
+    [Fact]
+    public void Other_program_with_the_same_name_gets_a_warning_but_a_new_release_does_not()
+    {
+        Add("a");
+        Add("b", raft => raft.AddSingletonService<First>().AddSingletonService<Second>());
+        Add("c", raft => raft.AddSingletonService<Plain>());
+
+        Assert.Equal("c", Assert.Single(log, line => line.Message.StartsWith("Another program", StringComparison.Ordinal)).Process);
+    }
+
+    [Fact]
+    public void Modules_share_the_client_of_one_section()
+    {
+        var configuration = new ConfigurationBuilder().Build();
+        Cluster.AddClient("a", services =>
+        {
+            services.AddSingleton(new Replica(this, "a"));
+            services.AddRaftClient(configuration.GetSection("Raft")).AddSingletonService<First>();
+            services.AddRaftClient(configuration.GetSection("Raft")).AddSingletonService<Second>().AddSingletonService<First>();
+            Assert.Throws<InvalidOperationException>(() => services.AddRaftClient(configuration.GetSection("Other")));
+        });
+        fleet.Advance(2);
+
+        Assert.Equal(["a create First", "a create Second", "a start First", "a start Second"], events);
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public void Registration_of_a_library_is_taken_over(bool hasFactory)
+    {
+        foreach (var name in new[] { "a", "b" })
+            Add(name, raft =>
+            {
+                if (hasFactory) raft.Services.AddHostedService(own => ActivatorUtilities.CreateInstance<Second>(own));
+                else raft.Services.AddHostedService<Second>();
+                raft.AddSingletonService<Second>();
+            });
+
+        Assert.Equal(["a create Second", "a start Second", "b create Second"], events);
+    }
+
+    private static void AddChecked(RaftClusterBuilder raft) => raft
+        .AddSingletonService<Second>(work => work.HealthCheck = "self")
+        .AddSingletonService<First>(work => work.HealthCheck = "database");
+
+    private SimulatedClient Add(string name, Action<RaftClusterBuilder>? register = null)
+    {
+        register ??= raft => raft.AddSingletonService<First>();
+        var client = Cluster.AddClient(name, services =>
+        {
+            services.AddHealthChecks().AddCheck("self", () => HealthCheckResult.Healthy()).AddAsyncCheck("database", CheckDatabaseAsync);
+            register(services.AddSingleton(new Replica(this, name)).AddRaftClient(_ => { }));
+        });
+        fleet.Advance(2);
+        return client;
+
+        Task<HealthCheckResult> CheckDatabaseAsync() => hanging.Contains(name)
+            ? new TaskCompletionSource<HealthCheckResult>().Task
+            : Task.FromResult(new HealthCheckResult(unhealthy.Contains(name) ? HealthStatus.Unhealthy : HealthStatus.Healthy));
+    }
+
+    private sealed class Replica(StartOnceTests test, string name)
+    {
+        public List<long> Tokens => test.tokens;
+
+        public void Record(string step, object service)
+        {
+            if (step != "round") test.events.Add($"{name} {step} {service.GetType().Name}");
+            if (step == test.brokenStep) throw new FormatException();
+        }
+    }
+
+    /// <summary>Needs a second to stop, and another one for its disposal.</summary>
+    private abstract class Recorder : BackgroundService, IAsyncDisposable
+    {
+        private readonly Replica replica;
+        private readonly TimeProvider time;
+        private readonly WorkContext? work;
+
+        protected Recorder(Replica replica, TimeProvider time, WorkContext? work = null)
+        {
+            (this.replica, this.time, this.work) = (replica, time, work);
+            replica.Record("create", this);
+        }
+
+        public override Task StartAsync(CancellationToken cancellationToken)
+        {
+            replica.Record("start", this);
+            if (work is not null) replica.Tokens.Add(work.FencingToken);
+            return base.StartAsync(cancellationToken);
+        }
+
+        public override async Task StopAsync(CancellationToken cancellationToken)
+        {
+            await Task.Delay(TimeSpan.FromSeconds(1), time, cancellationToken);
+            await base.StopAsync(cancellationToken);
+            replica.Record("stop", this);
+        }
+
+        public async ValueTask DisposeAsync()
+        {
+            if (ExecuteTask is not null) await Task.Delay(TimeSpan.FromSeconds(1), time);
+            replica.Record("dispose", this);
+        }
+
+        protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+        {
+            while (true)
+            {
+                await Task.Delay(TimeSpan.FromSeconds(1), time, stoppingToken);
+                replica.Record("round", this);
+                work?.ReportProgress();
+            }
+        }
+    }
+
+    private sealed class First(Replica replica, TimeProvider time, WorkContext work) : Recorder(replica, time, work);
+
+    private sealed class Second(Replica replica, TimeProvider time) : Recorder(replica, time);
+
+    private sealed class Plain(Replica replica, TimeProvider time) : Recorder(replica, time);
+
+    private sealed class Slow(TimeProvider time, int startSeconds = 0, int stopSeconds = 0, int disposalSeconds = 0)
+        : IHostedService, IAsyncDisposable
+    {
+        public Task StartAsync(CancellationToken cancellationToken) => WaitAsync(startSeconds, cancellationToken);
+
+        public Task StopAsync(CancellationToken cancellationToken) => WaitAsync(stopSeconds, cancellationToken);
+
+        public ValueTask DisposeAsync() => new(WaitAsync(disposalSeconds, CancellationToken.None));
+
+        private Task WaitAsync(int seconds, CancellationToken stop) => Task.Delay(TimeSpan.FromSeconds(seconds), time, stop);
+    }
+}

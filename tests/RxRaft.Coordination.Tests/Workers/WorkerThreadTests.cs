@@ -1,0 +1,127 @@
+using System.IO;
+using System.Reactive.Concurrency;
+using System.Reactive.Linq;
+using System.Reactive.Subjects;
+using System.Threading;
+using System.Threading.Tasks;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace RxRaft.Coordination;
+
+/// <summary>Real hosts, for the rules about threads. No lease expires here, however slow the machine is.</summary>
+public sealed class WorkerThreadTests : IDisposable
+{
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(1);
+
+    private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("rxraft-");
+    private readonly string address = $"{FreePorts.GetEndPoint()}";
+
+    public void Dispose() => directory.Delete(recursive: true);
+
+    [Fact]
+    public async Task Work_that_blocks_its_thread_delays_neither_other_partitions_nor_a_hand_over()
+    {
+        using var node = await StartAsync(services => services.AddRaft(ConfigureNode));
+        using var client = await StartAsync(services => services.AddRaftClient(ConfigureClient));
+        using var starting = new CountdownEvent(4);
+        var work = Join(client).RunWhileOwnerAsync((_, stop) =>
+        {
+            starting.Signal();
+            stop.WaitHandle.WaitOne();
+            return Task.CompletedTask;
+        });
+        Assert.True(starting.Wait(MaxWait));
+
+        await client.StopAsync();
+
+        await work.WaitAsync(MaxWait);
+        Assert.Equal(0 + 1 + 2 + 3, await Join(node).WhileOwner(owned => Observable.Return(owned.Number)).Take(4).Sum().Timeout(MaxWait));
+    }
+
+    [Fact]
+    public async Task Observer_that_hangs_on_one_partition_does_not_keep_the_others_from_moving()
+    {
+        using var node = await StartAsync(services => services.AddRaft(ConfigureNode));
+        using var client = await StartAsync(services => services.AddRaftClient(ConfigureClient));
+        using CountdownEvent starting = new(4), hanging = new(1), released = new(1);
+        using var values = new Subject<int>();
+        using var work = Join(client).WhileOwner(Own).Subscribe(_ =>
+        {
+            hanging.Signal();
+            released.Wait();
+        });
+        Assert.True(starting.Wait(MaxWait));
+        var sending = Task.Run(() => values.OnNext(0));
+        Assert.True(hanging.Wait(MaxWait));
+
+        var moved = await Join(node).WhileOwner(owned => Observable.Return(owned.Number)).Take(2).Sum().Timeout(MaxWait);
+
+        released.Signal();
+        await sending;
+        Assert.Equal(2 + 3, moved);
+
+        IObservable<int> Own(OwnedPartition owned) => Observable.Create<int>(observer =>
+        {
+            var subscription = values.Where(value => value == owned.Number).Subscribe(observer);
+            if (!starting.IsSet) starting.Signal();
+            return subscription;
+        });
+    }
+
+    [Fact]
+    public async Task Lease_does_not_wait_behind_the_replies_and_timers_of_the_workers()
+    {
+        using var node = await StartAsync(services => services.AddRaft(ConfigureNode));
+        using var client = await StartAsync(services => services.AddRaftClient(ConfigureClient));
+        var services = client.Services.GetRequiredService<RaftWorkers>().Services;
+        var opened = new TaskCompletionSource();
+        services.Scheduler.Schedule(() => opened.Task.Wait(2 * MaxWait));
+
+        using var claim = services.Leases.Add(onHeld: _ => { }, onLost: _ => { });
+
+        await claim.WaitForLeaseAsync(CancellationToken.None).WaitAsync(MaxWait);
+        opened.SetResult();
+    }
+
+    [Fact]
+    public async Task Host_that_is_disposed_without_a_stop_ends_its_work_and_its_groups()
+    {
+        var (node, started) = (await StartAsync(services => services.AddRaft(ConfigureNode)), new TaskCompletionSource());
+        var group = Join(node);
+        var work = group.RunWhileOwnerAsync((_, stop) =>
+        {
+            started.TrySetResult();
+            return new TaskCompletionSource().Task.WaitAsync(stop);
+        });
+        await started.Task.WaitAsync(MaxWait);
+
+        node.Dispose();
+
+        await Task.WhenAll(work, group.DisposeAsync().AsTask()).WaitAsync(MaxWait);
+    }
+
+    private static WorkerGroup Join(IHost host) => host.Services.GetRequiredService<RaftWorkers>().Join("g", partitions: 4);
+
+    private static async Task<IHost> StartAsync(Func<IServiceCollection, RaftClusterBuilder> addCluster)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(new());
+        addCluster(builder.Services).AddWorkers(new() { Lifetime = TimeSpan.FromHours(1) });
+        var host = builder.Build();
+        await host.StartAsync();
+        return host;
+    }
+
+    private void ConfigureNode(RaftOptions options)
+    {
+        (options.Cluster, options.Id, options.DataDirectory) = ("test", 1, directory.FullName);
+        options.Listen = options.Peers["1"] = address;
+        options.Storage = new() { SegmentBytes = 4 << 20 };
+    }
+
+    private void ConfigureClient(RaftClientOptions options)
+    {
+        options.Cluster = "test";
+        options.Addresses.Add(address);
+    }
+}
