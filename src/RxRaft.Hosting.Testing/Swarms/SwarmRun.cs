@@ -88,6 +88,17 @@ internal sealed class SwarmRun : IDisposable
 
     public void Wait(TimeSpan duration) => WaitUntil(() => false, duration);
 
+    /// <returns>False if the condition does not hold in the time that alarms have to end.</returns>
+    public bool WaitForEndOfAlarms(TimeSpan start, Func<bool> haveEnded)
+    {
+        var hasHeld = false;
+        WaitUntil(() => (hasHeld = haveEnded()) || AreAlarmsOverdue(start), MonitoringChecker.SilenceLimit + CrashBackoffs.MaxSpacing);
+        return hasHeld;
+    }
+
+    /// <param name="start">When the last cause of an alarm has ended.</param>
+    public bool AreAlarmsOverdue(TimeSpan start) => Now >= CrashBackoffs.Postpone(start) + MonitoringChecker.SilenceLimit;
+
     /// <summary>Returns the time from which the limit of one of the test's own rules counts.</summary>
     public TimeSpan PostponeOwnRule(TimeSpan start) => Site.Swarm.Definition.RulesAllowForDeaths ? start : CrashBackoffs.Postpone(start);
 

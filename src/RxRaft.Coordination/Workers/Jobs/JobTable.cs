@@ -97,10 +97,13 @@ internal static class JobTable
         // Both happen only to a job that was running, and so has an owner.
         if (effects.Exists(effect => effect is JobEffect.Move)) table.Edit(group).PassOn(number: 0);
         if (effects.Exists(effect => effect is JobEffect.Cancel)) table.Edit(group).Revoke(number: 0, Revocation.Operator);
-        if (effects.Exists(effect => effect is JobEffect.CheckOwner) && table.FindGroup(group) is { } own
-            && own.GetRecord(0).Owner is { } owner)
-            table.Notify(own.Members[owner].Holder);
+        if (effects.Exists(effect => effect is JobEffect.CheckOwner)) table.NotifyOwner(group);
         return effects;
+    }
+
+    private static void NotifyOwner(this WorkerEditor table, string group)
+    {
+        if (table.FindGroup(group) is { } own && own.GetRecord(0).Owner is { } owner) table.Notify(own.Members[owner].Holder);
     }
 
     /// <param name="isOwner">Whether the owner asks. It gets any running attempt, because its first answer may have been lost.</param>

@@ -7,7 +7,7 @@ internal sealed class MonitoringChecker
     public static readonly TimeSpan ReportLimit = TimeSpan.FromSeconds(75);
 
     /// <summary>The alarm of work that reports nothing outlasts its cause by a call that times out, a backoff, and 3 minutes.</summary>
-    private static readonly TimeSpan SilenceLimit = TimeSpan.FromMinutes(5);
+    public static readonly TimeSpan SilenceLimit = TimeSpan.FromMinutes(5);
 
     private static readonly TimeSpan ReportDelay = TimeSpan.FromMinutes(1), MinSilence = TimeSpan.FromSeconds(10);
 
@@ -45,7 +45,7 @@ internal sealed class MonitoringChecker
     /// <summary>Requires that all alarms end and all checks become healthy, and stay so. No fault may be left.</summary>
     public void RequireSilence()
     {
-        for (var start = run.Now; !IsLate(run, start) && WaitForEndOfAlarms(run, start, IsSilent);)
+        for (var start = run.Now; !run.AreAlarmsOverdue(start) && run.WaitForEndOfAlarms(start, IsSilent);)
         {
             // A restart ends an alarm even if its cause stays. It then takes a minute to come back.
             var hasRecentError = run.Now - run.Site.LastErrorAt < MinSilence;
@@ -55,16 +55,6 @@ internal sealed class MonitoringChecker
 
         bool IsSilent() => monitoring.Poll() is [] && monitoring.HaveAllAnswered;
     }
-
-    /// <returns>False if the condition does not hold in the time that alarms have to end.</returns>
-    public static bool WaitForEndOfAlarms(SwarmRun run, TimeSpan start, Func<bool> haveEnded)
-    {
-        var hasHeld = false;
-        run.WaitUntil(() => (hasHeld = haveEnded()) || IsLate(run, start), SilenceLimit + CrashBackoffs.MaxSpacing);
-        return hasHeld;
-    }
-
-    private static bool IsLate(SwarmRun run, TimeSpan start) => run.Now >= run.CrashBackoffs.Postpone(start) + SilenceLimit;
 
     private static Promise CreateReadinessPromise(Caller caller) => new(
         new("a process that the cluster does not serve says so",

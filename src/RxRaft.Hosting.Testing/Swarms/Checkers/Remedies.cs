@@ -17,7 +17,7 @@ internal sealed class Remedies(SwarmRun run)
         while (Alarms.Any())
         {
             if (FindUntreated() is ({ } node, var alarm)) run.Schedule.Operate(() => Apply(node, alarm.Kind));
-            else if (!MonitoringChecker.WaitForEndOfAlarms(run, run.Now, () => !Alarms.Any() || FindUntreated().Node is not null)) Fail();
+            else if (!run.WaitForEndOfAlarms(run.Now, () => !Alarms.Any() || FindUntreated().Node is not null)) Fail();
         }
         return treated.Count > 0;
     }

@@ -37,7 +37,7 @@ internal sealed class DeployedCost
 
     private readonly List<(string System, CostSample Sample)> samples = [];
 
-    public string Table => FormatTable(Rows, Systems)
+    public string Table => FormatTable()
         + $"\n\nPublished with ReadyToRun, as the template is, the start needs {Format(ReadyToRun, Start)} ms. "
         + $"Three empty hosts need {Format(Host, Start)} ms,\nand each has {Format(Host, Memory with { Load = "start" })} MiB "
         + $"and {Format(Host, Threads with { Load = "start" })} threads.";
@@ -122,8 +122,8 @@ internal sealed class DeployedCost
 
     private string Format(string system, Row row) => GetMedian(system, row) is var median && median < 10 ? $"{median:N1}" : $"{median:N0}";
 
-    private string FormatTable(Row[] rows, string[] systems) => Markdown.FormatTable(
-        ["", .. systems], rows.Select(string[] (row) => [row.Title, .. systems.Select(system => Format(system, row))]));
+    private string FormatTable() => Markdown.FormatTable(
+        ["", .. Systems], Rows.Select(string[] (row) => [row.Title, .. Systems.Select(system => Format(system, row))]));
 
     private string CompareWithBaseline()
     {
