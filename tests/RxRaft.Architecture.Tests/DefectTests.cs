@@ -24,7 +24,7 @@ public sealed class DefectTests
     [InlineData("a line", "does not contain 'a line'")]
     [InlineData("twice", "contains 'twice' more than once")]
     public void Defect_that_does_not_match_its_file_is_rejected(string original, string message) => Assert.Contains(
-        message, Assert.Throws<FormatException>(() => new Defect(1, "x", "f.cs", original, "").ApplyTo("twice, twice")).Message);
+        message, Assert.Throws<FormatException>(() => (Defects[0] with { Original = original }).ApplyTo("twice, twice")).Message);
 
     [Theory]
     [InlineData("1. x\n- y\n", "1. x / - y")]
@@ -33,8 +33,15 @@ public sealed class DefectTests
         Assert.Contains($"not a defect: '{lines}'", Assert.Throws<FormatException>(() => Defect.ParseList(text)).Message);
 
     [Fact]
-    public void Explanation_of_an_undetected_defect_is_parsed() =>
-        Assert.Equal("why: so", Defect.ParseList("1. x\n  f.cs\n- y\n+ z\n? swarm: why: so")[0].Explanations["swarm"]);
+    public void Each_defect_names_one_test_that_exists() => Findings.None(
+        from project in Defects.GroupBy(defect => defect.TestProject)
+        let sources = string.Concat(Repository.Files("*.cs", $"tests/{project.Key}").Select(file => file.Text))
+        from defect in project
+        where !Declares(sources, defect.Test)
+        select $"{defect}: {project.Key} has no test {defect.Test}");
+
+    private static bool Declares(string sources, string test) => test.Split('.') is [var type, var method]
+        && sources.Contains($" class {type}", StringComparison.Ordinal) && sources.Contains($" {method}(", StringComparison.Ordinal);
 
     private static string[] FindMismatch(Defect defect)
     {

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Linq;
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.RegularExpressions;
 
 namespace RxRaft.Verification;
 
@@ -11,28 +12,12 @@ namespace RxRaft.Verification;
 /// <param name="File">The path relative to the root of the repository.</param>
 /// <param name="Original">The text to replace. It occurs in the file exactly once.</param>
 /// <param name="Replacement">The wrong text.</param>
-/// <param name="Explanations">Why a detector cannot detect the defect, by the name of the detector.</param>
-internal sealed record Defect(
-    int Number, string Title, string File, string Original, string Replacement, Map<string, string> Explanations = default)
+/// <param name="TestProject">The name of a folder in <c>tests</c>.</param>
+/// <param name="Test">The test that must fail, as <c>Class.Method</c>. Any part of a name selects all tests that contain it.</param>
+internal sealed record Defect(int Number, string Title, string File, string Original, string Replacement, string TestProject, string Test)
 {
-    public Option<LastDetection> LastDetection { get; init; }
-
-    /// <summary>Whether the defect is in the running node, of which simulations execute only a small part.</summary>
-    public bool IsInRuntime => !File.StartsWith("src/RxRaft.Core/", StringComparison.Ordinal);
-
-    public bool IsInNetwork => File.Split('/') is [_, _, "Links" or "Transport" or "Remote" or "Serving", ..];
-
-    public bool IsInSimulator => Project is "src/RxRaft.Testing" or "src/RxRaft.Hosting.Testing";
-
-    public bool IsInParts =>
-        File.Split('/') is [_, "RxRaft.DistributedLock" or "RxRaft.Coordination", ..] or [_, _, "Work", ..];
-
     /// <summary>The folder of the library with the defect, such as <c>src/RxRaft.Core</c>.</summary>
     public string Project => string.Join('/', File.Split('/').Take(2));
-
-    /// <summary>Identifies the defect in a <c>ResultFile</c>. It changes with the file, the original text or the replacement.</summary>
-    public string Key =>
-        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{File}\n{Original}\n{Replacement}")))[..12];
 
     /// <summary>Parses a list of defects. The format is described at the top of <c>defects.txt</c>.</summary>
     /// <exception cref="FormatException">A block is not a defect.</exception>
@@ -51,19 +36,22 @@ internal sealed record Defect(
         return string.Concat(content.AsSpan(0, start), Replacement, content.AsSpan(start + Original.Length));
     }
 
+    /// <summary>Computes a hash that changes with the defect, the name of its test, or the content of its file.</summary>
+    public string ComputeFingerprint(string content)
+    {
+        var text = string.Join('\n', Original, Replacement, TestProject, Test, content.ReplaceLineEndings("\n"));
+        return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)))[..12];
+    }
+
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Number}. {Title}");
 
     private static Defect Parse(Seq<string> lines)
     {
-        var title = lines[0].Split(". ", 2);
-        var explanations = lines.Skip(4)
-            .Map(line => line.StartsWith("? ", StringComparison.Ordinal) ? line[2..].Split(": ", 2) : []).Strict();
-        return title.Length == 2 && lines.Count >= 4 && explanations.ForAll(parts => parts.Length == 2)
-            && int.TryParse(title[0], NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-            && lines[1].StartsWith("  ", StringComparison.Ordinal)
-            && lines[2].StartsWith("- ", StringComparison.Ordinal) && lines[3].StartsWith("+ ", StringComparison.Ordinal)
-                ? new(number, title[1], lines[1].Trim(), lines[2][2..], lines[3][2..],
-                    toMap(explanations.Map(parts => (parts[0], parts[1]))))
-                : throw new FormatException($"not a defect: '{string.Join(" / ", lines)}'");
+        var match = Regex.Match(string.Join('\n', lines), @"^(\d{1,9})\. (.+)\n  (.+)\n- (.+)\n\+ (.*)\n! (\S+) ([\w.]+)$");
+        return match.Success
+            ? new(int.Parse(Get(1), CultureInfo.InvariantCulture), Get(2), Get(3), Get(4), Get(5), Get(6), Get(7))
+            : throw new FormatException($"not a defect: '{string.Join(" / ", lines)}'");
+
+        string Get(int group) => match.Groups[group].Value;
     }
 }

@@ -1,55 +1,45 @@
-using System.Globalization;
+using System.Collections.Generic;
 using System.IO;
 using System.Linq;
 using System.Threading;
 
 namespace RxRaft.Verification;
 
-/// <summary>The results of the detectors, saved to a file after each run, so that an interrupted program can continue.</summary>
-/// <remarks>
-/// Each line contains, separated by tabs: the key of the defect, the name of the detector, the processor time in seconds, and the
-/// finding, or <c>-</c> if the defect was not detected. Thread-safe.
-/// </remarks>
-internal sealed class ResultFile
+/// <summary>The outcome of one planted defect.</summary>
+/// <param name="Fingerprint">See <see cref="Defect.ComputeFingerprint"/>.</param>
+internal sealed record DefectResult(int Number, bool IsDetected, string Commit, string Fingerprint);
+
+/// <summary>The latest result of each defect, as a table with tabs. Thread-safe.</summary>
+internal sealed class ResultFile(string path)
 {
-    private const string UnmodifiedSources = "unmodified";
+    private const string Heading = "defect\toutcome\tcommit\tfingerprint", Detected = "detected", Undetected = "undetected";
 
     private readonly Lock gate = new();
-    private readonly Option<string> path;
-    private Map<(string Key, string Detector), DetectionResult> results;
+    private readonly SortedDictionary<int, DefectResult> results =
+        new(File.ReadLines(path).Skip(1).Select(Parse).ToDictionary(result => result.Number));
 
-    private ResultFile(Option<string> path, Map<(string, string), DetectionResult> results) =>
-        (this.path, this.results) = (path, results);
-
-    /// <summary>Reads the results from a file, if it exists. Without a path, results are kept only in memory.</summary>
-    /// <exception cref="FormatException">A line is not a result.</exception>
-    public static ResultFile Open(Option<string> path)
-    {
-        var lines = path.Filter(File.Exists).Map(File.ReadAllLines).IfNone([]);
-        return new(path, toMap(lines.Select(ParseLine).DistinctBy(result => result.Item1)));
-    }
-
-    /// <summary>Finds the result of a detector for a defect, or for the unmodified sources.</summary>
-    public Option<DetectionResult> Find(Option<Defect> defect, Detector detector)
-    {
-        lock (gate) return results.Find((GetKey(defect), detector.Name));
-    }
-
-    /// <summary>Saves a result and returns it.</summary>
-    public DetectionResult Add(Option<Defect> defect, Detector detector, DetectionResult result)
+    /// <summary>Returns whether no result shows that a defect is detected with this content of its file.</summary>
+    public bool IsStale(Defect defect, string content)
     {
         using var _ = gate.EnterScope();
-        results = results.AddOrUpdate((GetKey(defect), detector.Name), result);
-        path.IfSome(file => File.AppendAllText(file, string.Create(CultureInfo.InvariantCulture,
-            $"{GetKey(defect)}\t{detector.Name}\t{result.ProcessorTime.TotalSeconds:F1}\t{result.Finding.IfNone("-")}\n")));
-        return result;
+        var result = results.GetValueOrDefault(defect.Number);
+        return result is not { IsDetected: true } || result.Fingerprint != defect.ComputeFingerprint(content);
     }
 
-    private static string GetKey(Option<Defect> defect) => defect.Match(some => some.Key, () => UnmodifiedSources);
+    /// <summary>Saves a result at once, so that an interrupted run can continue with the stale ones.</summary>
+    public void Set(DefectResult result)
+    {
+        using var _ = gate.EnterScope();
+        results[result.Number] = result;
+        File.WriteAllText(path, $"{Heading}\n{string.Concat(results.Values.Select(Format))}");
+    }
 
-    private static ((string, string), DetectionResult) ParseLine(string line) =>
-        line.Split('\t') is [var key, var detector, var time, var finding]
-        && double.TryParse(time, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var seconds)
-            ? ((key, detector), new(finding == "-" ? None : finding, TimeSpan.FromSeconds(seconds)))
-            : throw new FormatException($"not a line of a result file: '{line}'");
+    private static string Format(DefectResult result) =>
+        $"{result.Number}\t{(result.IsDetected ? Detected : Undetected)}\t{result.Commit}\t{result.Fingerprint}\n";
+
+    private static DefectResult Parse(string line) =>
+        line.Split('\t') is [var defect, (Detected or Undetected) and var outcome, var commit, var fingerprint]
+        && CommandOptions.ParseNumber<int>(defect).Case is int number
+            ? new(number, outcome == Detected, commit, fingerprint)
+            : throw new FormatException($"'{line}' is not a result: delete that line of results.tsv");
 }

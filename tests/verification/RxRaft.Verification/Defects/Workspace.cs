@@ -1,66 +1,54 @@
+using System.Collections.Generic;
 using System.IO;
 using System.Linq;
+using System.Text.RegularExpressions;
 
 namespace RxRaft.Verification;
 
-/// <summary>The programs of the detectors with one defect at a time. Each job has its own copy of them.</summary>
-/// <remarks>Only the library with the defect is replaced: no defect changes what other projects compile against.</remarks>
-internal sealed class Workspace
+/// <summary>A temporary copy of a built test project, in which a library can be replaced.</summary>
+/// <remarks>Nothing else is compiled again: no defect changes what other projects compile against.</remarks>
+internal sealed class Workspace : IDisposable
 {
-    private const string Framework = "net10.0";
+    private readonly string project, settings;
 
-    private readonly SourceCopy sources;
-    private readonly Seq<string> projects;
-    private readonly string name;
-    private Option<string> plantedLibrary;
-
-    public Workspace(SourceCopy sources, Seq<Detector> detectors, int number)
+    public Workspace(string repository, string project)
     {
-        this.sources = sources;
-        projects = detectors.Map(detector => detector.Project).Distinct().Strict();
-        name = $"job{number}";
-        foreach (var project in projects) CopyDirectory(GetDirectory(project, Framework), GetDirectory(project, name));
+        this.project = project;
+        settings = Path.Combine(repository, "tests", "tests.runsettings");
+
+        // Beside the build output, because tests find their files from there.
+        var outputs = Path.Combine(repository, "tests", project, "bin", "Release");
+        Folder = Path.Combine(outputs, $"defect-{Guid.NewGuid():N}");
+        CopyDirectory(Path.Combine(outputs, "net10.0"), Folder);
     }
 
-    /// <summary>The root of the sources.</summary>
-    public string Root => sources.Root;
+    public string Folder { get; }
 
-    /// <summary>Returns the path of a detector's assembly.</summary>
-    public string GetProgram(Detector detector) => Path.Combine(GetDirectory(detector.Project, name), $"{detector.Project}.dll");
-
-    /// <summary>Plants a defect in place of the previous one.</summary>
-    /// <exception cref="FormatException">The defect does not match the sources, or does not compile.</exception>
-    public void Plant(Defect defect)
+    /// <summary>Runs the tests whose names contain one of these texts, until the first one fails.</summary>
+    /// <returns>The name of that test, or how the run has ended; none if all have passed.</returns>
+    public Option<string> FindFailure(IEnumerable<string> tests, TimeSpan timeout)
     {
-        var library = sources.Compile(defect, Directory.CreateDirectory(Path.Combine(Root, name)).FullName);
-        foreach (var project in projects)
-        {
-            plantedLibrary.IfSome(previous => Replace(project, Path.Combine(GetDirectory(project, Framework), previous)));
-            Replace(project, library);
-        }
+        var filter = string.Join('|', tests.Select(test => $"FullyQualifiedName~{test}"));
+        var run = TimedProcess.RunDotnet(
+            Folder, timeout, "test", $"{project}.dll", "--settings", settings, "--filter", filter, "--", "xUnit.StopOnFail=true");
+        if (run.ExitCode == Some(0)) return None;
 
-        plantedLibrary = Path.GetFileName(library);
+        // This is the line of xunit. That of the test platform can be missing, because a stop after a failure can crash the test host.
+        var failed = Regex.Match(run.Output, @"^\[xUnit\.net [^\]]*\]\s+(?:[\w.]+[.+])?(\w+\.\w+).*\[FAIL\]", RegexOptions.Multiline);
+        return failed.Success ? failed.Groups[1].Value
+            : run.ExitCode.IsNone ? "the test does not end"
+            : $"the test process has crashed: {run.Output}";
     }
+
+    public void Dispose() => Directory.Delete(Folder, recursive: true);
 
     private static void CopyDirectory(string source, string target)
     {
-        foreach (var file in Directory.GetFiles(source, "*", SearchOption.AllDirectories).Select(path => new FileInfo(path)))
+        foreach (var file in Directory.GetFiles(source, "*", SearchOption.AllDirectories))
         {
-            var copy = Path.Combine(target, Path.GetRelativePath(source, file.FullName));
+            var copy = Path.Combine(target, Path.GetRelativePath(source, file));
             Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
-            file.CopyTo(copy);
+            File.Copy(file, copy);
         }
     }
-
-    private void Replace(string project, string library)
-    {
-        var target = Path.Combine(GetDirectory(project, name), Path.GetFileName(library));
-        if (!File.Exists(target)) return;
-
-        File.Delete(target);                    // a killed process may still have the old file mapped
-        File.Copy(library, target);
-    }
-
-    /// <summary>The copies lie beside the build output, because tests find their files from there.</summary>
-    private string GetDirectory(string project, string output) => Path.Combine(Root, Detector.GetFolder(project), "bin", "Release", output);
 }
