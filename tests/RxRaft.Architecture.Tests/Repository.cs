@@ -18,7 +18,7 @@ internal sealed record SourceFile(string Path, string Text)
 /// <summary>The sources from which the tests were built.</summary>
 internal static class Repository
 {
-    private static readonly string Root = FindRoot(AppContext.BaseDirectory);
+    private static readonly string Root = TestSupport.SourceTree.Root;
 
     /// <summary>The names of the assemblies that are built from src.</summary>
     public static IEnumerable<string> ShippedAssemblies => Files("*.csproj", "src")
@@ -39,9 +39,4 @@ internal static class Repository
             where !path.Contains("/obj/", StringComparison.Ordinal) && !path.Contains("/bin/", StringComparison.Ordinal)
             orderby path
             select new SourceFile(path, File.ReadAllText(file))];
-
-    private static string FindRoot(string folder) =>
-        File.Exists(Path.Combine(folder, "RxRaft.sln")) ? folder
-        : Directory.GetParent(folder) is { } parent ? FindRoot(parent.FullName)
-        : throw new InvalidOperationException("The architecture tests run in the folder they were built in, below RxRaft.sln.");
 }

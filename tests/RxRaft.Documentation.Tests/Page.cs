@@ -6,7 +6,7 @@ namespace RxRaft.Documentation;
 /// <param name="Path">From the root, with slashes.</param>
 internal sealed record Page(string Path, string Text)
 {
-    public static readonly string Root = FindRoot(AppContext.BaseDirectory);
+    public static readonly string Root = TestSupport.SourceTree.Root;
 
     /// <summary>All pages, except what builds and tools leave behind.</summary>
     public static IReadOnlyList<Page> All { get; } = [.. ReadFiles("*.md").OrderBy(page => page.Path, StringComparer.Ordinal)];
@@ -45,9 +45,4 @@ internal sealed record Page(string Path, string Text)
         let path = System.IO.Path.GetRelativePath(Root, file).Replace('\\', '/')
         where !Regex.IsMatch(path, "(^|/)(bin|obj|\\.git|artifacts|StrykerOutput|nightly-[^/]*)/")
         select new Page(path, File.ReadAllText(file));
-
-    private static string FindRoot(string folder) =>
-        File.Exists(System.IO.Path.Combine(folder, "RxRaft.sln")) ? folder
-        : Directory.GetParent(folder) is { } parent ? FindRoot(parent.FullName)
-        : throw new InvalidOperationException("These tests run in the folder they were built in, below RxRaft.sln.");
 }

@@ -16,8 +16,6 @@ public sealed class PublishedSite : IAsyncLifetime
     private WebApplication? server;
     private IPlaywright? playwright;
 
-    public static string RepositoryRoot { get; } = FindRoot(AppContext.BaseDirectory);
-
     public IBrowser Browser { get; private set; } = null!;
 
     public string Url => server!.Urls.Single() + "/playground/";
@@ -63,7 +61,7 @@ public sealed class PublishedSite : IAsyncLifetime
     {
         var output = CreateFolder();
         await Programs.Dotnet("publish", "samples/RxRaft.Samples.Playground", "-o", output, "--disable-build-servers")
-            .WithWorkingDirectory(RepositoryRoot).RunAsync();
+            .WithWorkingDirectory(SourceTree.Root).RunAsync();
         return Path.Combine(output, "wwwroot");
     }
 
@@ -73,9 +71,6 @@ public sealed class PublishedSite : IAsyncLifetime
             .SelectMany(_ => Environment.GetEnvironmentVariable("PATH")!.Split(Path.PathSeparator), (name, dir) => Path.Combine(dir, name))
             .FirstOrDefault(File.Exists)
         ?? throw new InvalidOperationException("Chromium is not on the PATH: install it, or set RXRAFT_CHROMIUM to its file.");
-
-    private static string FindRoot(string folder) =>
-        File.Exists(Path.Combine(folder, "RxRaft.sln")) ? folder : FindRoot(Directory.GetParent(folder)!.FullName);
 }
 
 [CollectionDefinition(nameof(PublishedSite))]

@@ -97,7 +97,7 @@ public sealed class ReferenceTests
         var path = Path.Combine(Page.Root, "src", "docs", "reference", $"{name}.md");
         var introduction = File.ReadAllText(path).Split(Marker)[0];
         var expected = $"{introduction}{Marker}\n\n{string.Join("\n\n", paragraphs.Where(paragraph => paragraph != ""))}\n";
-        if (Environment.GetEnvironmentVariable("RXRAFT_ACCEPT") == "1") File.WriteAllText(path, expected);
+        TestSupport.SourceTree.UpdateIfAccepted(path, expected);
 
         Assert.True(File.ReadAllText(path) == expected, $"{name}.md differs from the code: run this test with RXRAFT_ACCEPT=1");
     }

@@ -12,7 +12,7 @@ namespace RxRaft.Samples.Playground.Tests;
 /// </summary>
 public sealed class ExampleRecordingTests
 {
-    private static string ExamplePath => Path.Combine(Repository, "samples", "RxRaft.Samples.Playground", "wwwroot", "example-journal.bin");
+    private static string ExamplePath => Path.Combine(SourceTree.Root, "samples", "RxRaft.Samples.Playground", "wwwroot", "example-journal.bin");
 
     internal static byte[] RecordExample()
     {
@@ -49,7 +49,7 @@ public sealed class ExampleRecordingTests
     [Fact]
     public async Task Example_shows_a_new_leader_that_commits_commands()
     {
-        if (Environment.GetEnvironmentVariable("RXRAFT_ACCEPT") == "1") await File.WriteAllBytesAsync(ExamplePath, RecordExample());
+        SourceTree.UpdateIfAccepted(ExamplePath, RecordExample);
         var content = await File.ReadAllBytesAsync(ExamplePath);
         var recording = await OpenAsync(new RecordingFile("example", content));
 

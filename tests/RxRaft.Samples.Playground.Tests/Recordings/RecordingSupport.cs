@@ -9,16 +9,6 @@ namespace RxRaft.Samples.Playground.Tests;
 /// <summary>Opens, compares and changes recordings.</summary>
 internal static class RecordingSupport
 {
-    public static string Repository
-    {
-        get
-        {
-            var directory = AppContext.BaseDirectory;
-            while (!File.Exists(Path.Combine(directory, "RxRaft.sln"))) directory = Path.GetDirectoryName(directory)!;
-            return directory;
-        }
-    }
-
     public static Task<OpenedRecording> OpenAsync(params IEnumerable<RecordingFile> files) =>
         RecordingLoader.OpenAsync([.. files], _ => Task.CompletedTask);
 

@@ -29,10 +29,12 @@ public sealed class GoldenTests
     [MemberData(nameof(Files))]
     public void Scenario_has_the_expected_output(string file)
     {
-        var expected = ReadFile(file);
         var actual = GoldenScript.Run(ReadFile(file), Raft.Step);
-        if (TestFiles.AcceptsChanges) File.WriteAllText(GetPath(file), actual.Text);
-        else foreach (var (expectedBlock, actualBlock) in expected.Blocks.Zip(actual.Blocks)) AssertEqual(expectedBlock, actualBlock);
+        SourceTree.UpdateIfAccepted(GetPath(file), actual.Text);
+
+        // Parsed again, because longer output moves the later blocks to other lines.
+        foreach (var (expected, block) in ReadFile(file).Blocks.Zip(GoldenFile.Parse(file, actual.Text).Blocks))
+            AssertEqual(expected, block);
     }
 
     [Theory]

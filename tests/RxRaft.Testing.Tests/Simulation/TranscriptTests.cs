@@ -36,7 +36,7 @@ public sealed class TranscriptTests
         var transcript = string.Join('\n', lines) + '\n';
 
         var path = Path.Combine(TestFiles.GetDirectory("Simulation/Transcripts"), file);
-        if (TestFiles.AcceptsChanges) File.WriteAllText(path, transcript);
+        SourceTree.UpdateIfAccepted(path, transcript);
         Assert.Equal(File.ReadAllText(path), transcript);
     }
 }

@@ -13,7 +13,7 @@ public sealed class SwarmJobTests
     public void Pods_of_the_manifest_run_every_seed_once()
     {
         var manifest = File.ReadAllText(
-            Path.Combine(DefectsCommand.FindRepository(), "tests/verification/RxRaft.Verification/Swarm/swarm-job.yaml"));
+            Path.Combine(SourceTree.Root, "tests/verification/RxRaft.Verification/Swarm/swarm-job.yaml"));
         var arguments = Regex.Match(manifest, @"RxRaft\.Verification\.dll (swarm .+)\n").Groups[1].Value
             .Replace("\"", "", StringComparison.Ordinal);
         var podCount = GetNumber(manifest, "completions");

@@ -13,15 +13,7 @@ internal static class DefectsCommand
     public static Cli.Command Create() =>
         new Cli.Command("defects", Description).WithAction(DefectsArguments.Options, ReadOptions, (options, _) => Run(options));
 
-    /// <summary>Returns the root of the sources that this program was built from.</summary>
-    public static string FindRepository()
-    {
-        var directory = new DirectoryInfo(AppContext.BaseDirectory);
-        while (directory is not null && !File.Exists(Path.Combine(directory.FullName, "RxRaft.sln"))) directory = directory.Parent;
-        return directory?.FullName ?? throw new IOException($"RxRaft.sln is in no directory above {AppContext.BaseDirectory}");
-    }
-
-    private static string GetPath(string file) => Path.Combine(FindRepository(), "tests/verification/RxRaft.Verification/Defects", file);
+    private static string GetPath(string file) => Path.Combine(SourceTree.Root, "tests/verification/RxRaft.Verification/Defects", file);
 
     private static Either<string, DefectsOptions> ReadOptions(Cli.ParseResult input)
     {
@@ -39,7 +31,7 @@ internal static class DefectsCommand
     {
         try
         {
-            return new DefectRun(options, FindRepository(), new(GetPath("results.tsv"))).Run();
+            return new DefectRun(options, SourceTree.Root, new(GetPath("results.tsv"))).Run();
         }
         catch (Exception error) when (error is FormatException or IOException)
         {

@@ -46,7 +46,7 @@ internal static class DeployCommand
     /// <exception cref="DeployException">It cannot be built, or was never built.</exception>
     public static string PrepareProgram(string folder, bool build)
     {
-        var (project, name) = (Path.Combine(DefectsCommand.FindRepository(), folder), Path.GetFileName(folder));
+        var (project, name) = (Path.Combine(SourceTree.Root, folder), Path.GetFileName(folder));
         if (build)
         {
             Console.WriteLine($"Building {name}");

@@ -43,7 +43,7 @@ internal static class OutboxAudit
 
     private static IEnumerable<double> ReadAlertedMetrics(string metrics)
     {
-        var rules = File.ReadAllText(Path.Combine(DefectsCommand.FindRepository(), "samples", "RxRaft.Samples.Orders", "alerts.yml"));
+        var rules = File.ReadAllText(Path.Combine(SourceTree.Root, "samples", "RxRaft.Samples.Orders", "alerts.yml"));
         return Regex.Matches(rules, @"expr: .*\(job, (\w+)\) .* (\w+)\) >")
             .Select(rule => Read(metrics, name: rule.Groups[2].Value, label: $"{rule.Groups[1]}="));
     }
