@@ -101,6 +101,19 @@ public sealed class PageTests
     }
 
     [Fact]
+    public void Every_nightly_check_has_a_row_for_its_result_and_no_other_has()
+    {
+        var script = File.ReadAllText(Path.Combine(Page.Root, ".ci", "nightly"));
+        var platforms = Find(script, "^for platform in (.*?);").Single().Split(' ').Select(name => $"platform-{name}");
+        var table = Manual.Single(page => page.Path == "src/docs/internals/verification.md").Text.Split("<!--")[1];
+
+        Assert.Equal(platforms.Concat(Find(script, @"^(?:run|check) (\S+)")), Find(table, @"^\| `(.+?)`"));
+
+        static IEnumerable<string> Find(string text, string pattern) =>
+            Regex.Matches(text, pattern, RegexOptions.Multiline).Select(match => match.Groups[1].Value);
+    }
+
+    [Fact]
     public void No_page_has_the_markers_of_a_merge_conflict() =>
         AssertNone(Page.All.Where(page => Regex.IsMatch(page.Text, "^(<{7}|>{7}) ", RegexOptions.Multiline)).Select(page => page.Path));
 

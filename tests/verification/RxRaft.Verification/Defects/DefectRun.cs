@@ -52,8 +52,11 @@ internal sealed class DefectRun(DefectsOptions options, string repository, Resul
         RunInParallel(defects, Plant);
     }
 
-    private string FindCommit() =>
-        Programs.Create("git", "describe", "--always", "--dirty").WithWorkingDirectory(repository).RunAsync().GetAwaiter().GetResult();
+    /// <remarks>Earlier results change tracked files too, so only code makes the commit dirty.</remarks>
+    private string FindCommit() => RunGit("describe", "--always") + (RunGit("status", "--porcelain", "*.cs") is "" ? "" : "-dirty");
+
+    private string RunGit(params string[] arguments) =>
+        Programs.Create("git", arguments).WithWorkingDirectory(repository).RunAsync().GetAwaiter().GetResult();
 
     private void Build()
     {
