@@ -45,7 +45,7 @@ public sealed class DatabaseGuideTests
         Assert.Single(db.Statements);
     }
 
-    // example
+    // begin-snippet: databases-let-swarm-find-mistake
     private void RunSwarm<TWorker>(ulong seed) where TWorker : BackgroundService => Swarm.Run(seed, swarm =>
     {
         var connection = swarm.Use(new SqliteConnection("Data Source=:memory:"));       // all processes share it
@@ -68,9 +68,9 @@ public sealed class DatabaseGuideTests
         db.SaveChanges();
         return db;
     }
-    // end
+    // end-snippet
 
-    // example
+    // begin-snippet: databases-example-2
     internal sealed class Invoicer(RaftWorkers workers, IDbContextFactory<ShopDb> databases, TimeProvider time) : BackgroundService
     {
         private const int Partitions = 4;
@@ -97,9 +97,9 @@ public sealed class DatabaseGuideTests
             }
         }
     }
-    // end
+    // end-snippet
 
-    // example
+    // begin-snippet: databases-job
     internal sealed class Statements(ShopDb db) : IScheduledJob
     {
         public async Task ExecuteAsync(JobRun run, CancellationToken cancellationToken)
@@ -112,7 +112,7 @@ public sealed class DatabaseGuideTests
             await fence.SaveChangesAsync(db, cancellationToken);
         }
     }
-    // end
+    // end-snippet
 
     /// <summary>It stores its token, reads, and saves without a second check.</summary>
     private sealed class FirstDraft(RaftWorkers workers, IDbContextFactory<ShopDb> databases, TimeProvider time) : BackgroundService

@@ -19,10 +19,10 @@ public sealed class AspireExamples
 
     public AspireExamples()
     {
-        // example
+        // begin-snippet: hosting-three-nodes-with-aspire
         var bank = builder.AddRaftCluster<Projects.Bank>("bank");               // bank-1, bank-2 and bank-3
         builder.AddProject<Projects.Shop>("shop").WithReference(bank).WaitFor(bank);
-        // end
+        // end-snippet
         cluster = bank;
         foreach (var (index, node) in bank.Resource.Nodes.Index())
         {

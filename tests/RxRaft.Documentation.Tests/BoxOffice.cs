@@ -4,7 +4,7 @@ using RxRaft;
 
 namespace Examples;
 
-// example
+// begin-snippet: timers-example
 public sealed record Hold(TimeSpan Until, string Seat) : IComparable<Hold>
 {
     public int CompareTo(Hold? other) =>
@@ -41,4 +41,4 @@ public sealed class BoxOffice : JsonStateMachine<Holds>
     public override Option<Timer<ICommand<Holds>>> GetNextTimer(Holds holds) =>
         holds.ByDeadline.Min is { } first ? At(first.Until, new ExpireHold(first.Seat)) : Prelude.None;
 }
-// end
+// end-snippet

@@ -18,35 +18,35 @@ public sealed class ClientExample
         builder.Configuration["Raft:AllowInMemoryStorage"] = "true";
         builder.Configuration["Raft:MinElectionTimeout"] = "00:00:00.1";
 
-        // example
+        // begin-snippet: clients-example
         var balanceOf = new RaftQuery<ImmutableDictionary<string, long>, string, long>(
             "balance", (accounts, name) => accounts.GetValueOrDefault(name));
         var count = new RaftQuery<ImmutableDictionary<string, long>, int>("count", accounts => accounts.Count);     // without an argument
-        // end
+        // end-snippet
 
-        // example
+        // begin-snippet: clients-example-2
         builder.Services.AddRaft(builder.Configuration.GetSection("Raft"), new Bank()).ServeClients(balanceOf, count);
-        // end
+        // end-snippet
 
         using var host = builder.Build();
         await host.StartAsync();
 
-        // example
+        // begin-snippet: clients-example-4
         await using var client = RaftClient.Connect(new() { Cluster = "bank", Addresses = addresses }, new Bank());
 
         long balance = await client.ProposeAsync(new Deposit("ada", 100));      // applied exactly once
         long current = await client.ReadAsync(balanceOf, "ada");                // linearizable
         var stale    = await client.ReadStaleAsync(balanceOf, "ada");           // needs no quorum; may be old
         using var changes = client.Observe(balanceOf, "ada").Subscribe(balance => Console.WriteLine(balance));
-        // end
+        // end-snippet
 
         Assert.Equal((100, 100, 100), (balance, current, stale.Result));
 
         builder = Host.CreateEmptyApplicationBuilder(new() { Args = ["Raft:Cluster=bank", $"Raft:Addresses:0={addresses[0]}"] });
 
-        // example
+        // begin-snippet: clients-example-3
         builder.Services.AddRaftClient(builder.Configuration.GetSection("Raft"), new Bank());
-        // end
+        // end-snippet
 
         using var other = builder.Build();
         var bank = other.Services.GetRequiredService<IRaftClient<ImmutableDictionary<string, long>, Deposit, long>>();

@@ -13,7 +13,7 @@ public sealed class ClientSimulationExamples
 {
     private readonly IConfiguration section = new ConfigurationBuilder().Build();
 
-    // example
+    // begin-snippet: testing-clients
     [Fact]
     public void Worker_continues_after_its_isolation()
     {
@@ -44,9 +44,9 @@ public sealed class ClientSimulationExamples
                 receipts.Add(await bank.ProposeAsync(new Deposit("ada", 100), stoppingToken));
         }
     }
-    // end
+    // end-snippet
 
-    // example
+    // begin-snippet: locks-test-holder-in-virtual-time
     [Fact]
     public void Isolated_holder_stops_before_the_next_one_starts()
     {
@@ -77,5 +77,5 @@ public sealed class ClientSimulationExamples
             notes.Add("stops");
         }
     }
-    // end
+    // end-snippet
 }

@@ -3,7 +3,7 @@ using RxRaft.Hosting;
 
 namespace Examples;
 
-// example
+// begin-snippet: outbox-example
 public sealed record Mail(string To, string Text);
 
 public sealed record Members(int Count, Outbox<Mail> Unsent);
@@ -35,4 +35,4 @@ public sealed class MailSender(MailServer server) : IOutboxHandler<Mail>
     public Task HandleAsync(OutboxItem<Mail> item, long fencingToken, CancellationToken cancellationToken) =>
         server.SendAsync(item.Value, idempotencyKey: item.Key, cancellationToken);
 }
-// end
+// end-snippet

@@ -18,7 +18,7 @@ public sealed class CommandStreamExample
         }, new Bank());
         var deposits = Observable.Range(1, 3).Select(amount => new Deposit("ada", amount));
 
-        // example
+        // begin-snippet: ordering-example
         try
         {
             await node.ProposeInOrder(deposits).ForEachAsync(balance => Console.WriteLine(balance));     // one result each, in order
@@ -27,7 +27,7 @@ public sealed class CommandStreamExample
         {
             Console.WriteLine($"{failure.AppliedCount} were applied, and perhaps up to {failure.UncertainCount} more");
         }
-        // end
+        // end-snippet
 
         Assert.Equal(6, await node.ReadAsync(accounts => accounts["ada"]));
     }

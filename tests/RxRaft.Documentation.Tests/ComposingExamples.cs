@@ -7,7 +7,7 @@ using RxRaft.Testing;
 
 namespace Examples.Composing;
 
-// example
+// begin-snippet: composing-example
 public sealed record Accounts(ImmutableDictionary<string, int> Balances);
 
 [RaftCommand("transfer")]       // returns what the sender has left
@@ -27,11 +27,11 @@ public sealed class Ledger : JsonStateMachine<Accounts>
 
     public override Accounts InitialState => new(ImmutableDictionary<string, int>.Empty.Add("ada", 100).Add("bob", 0));
 }
-// end
+// end-snippet
 
 public sealed class ComposingExamples : ReactiveTest, IDisposable
 {
-    // example
+    // begin-snippet: composing-test-class
     private readonly TestScheduler scheduler = new();
     private readonly SimulatedCluster cluster;
     private readonly IRaftClient<Accounts> ledger;
@@ -54,48 +54,48 @@ public sealed class ComposingExamples : ReactiveTest, IDisposable
         cluster.RunFor(TimeSpan.FromSeconds(10));
         return observer.Messages.Select(one => new Recorded<Notification<T>>(one.Time / TimeSpan.TicksPerSecond, one.Value));
     }
-    // end
+    // end-snippet
 
     [Fact]
     public void View_shows_one_state()
     {
-        // example
+        // begin-snippet: composing-several-queries-one-state
         At(3, () => ledger.Propose(new Transfer("ada", "bob", 30)).Subscribe());
 
         var both = ledger.Observe(Ledger.Balance.For("ada"), Ledger.Balance.For("bob"));
 
         Run(both).AssertEqual(OnNext(1, (100, 0)), OnNext(3, (70, 30)));
-        // end
+        // end-snippet
     }
 
     [Fact]
     public void List_of_arguments_keeps_its_total()
     {
-        // example
+        // begin-snippet: composing-several-queries-one-state-2
         At(3, () => ledger.Propose(new Transfer("ada", "bob", 30)).Subscribe());
 
         var total = ledger.Observe(Ledger.Balance.ForEach("ada", "bob")).Select(balances => balances.Sum());
 
         Run(total).AssertEqual(OnNext(1, 100), OnNext(3, 100));
-        // end
+        // end-snippet
     }
 
     [Fact]
     public void CombineLatest_mixes_states()
     {
-        // example
+        // begin-snippet: composing-combinelatest-mixes-states
         At(3, () => ledger.Propose(new Transfer("ada", "bob", 30)).Subscribe());
 
         var total = ledger.Observe(Ledger.Balance, "ada").CombineLatest(ledger.Observe(Ledger.Balance, "bob"), (ada, bob) => ada + bob);
 
         Run(total).AssertEqual(OnNext(1, 100), OnNext(3, 70), OnNext(3, 100));      // no state has ever had 70
-        // end
+        // end-snippet
     }
 
     [Fact]
     public void Timeout_and_Retry_apply_a_command_once()
     {
-        // example
+        // begin-snippet: composing-commands-and-reads
         At(1, () => cluster.Network.IsolateNode(cluster.Nodes[0]));
         At(5, cluster.Network.HealAll);
 
@@ -105,13 +105,13 @@ public sealed class ComposingExamples : ReactiveTest, IDisposable
             .SelectMany(_ => ledger.Read(Ledger.Balance, "bob"));
 
         Run(balance).AssertEqual(OnNext(5, 30), OnCompleted<int>(5));
-        // end
+        // end-snippet
     }
 
     [Fact]
     public void Wait_ends_when_the_own_command_is_shown()
     {
-        // example
+        // begin-snippet: composing-read-your-own-writes
         var shown = 0;
         var balance = ledger.Observe(Ledger.Balance, "bob");
         using var display = balance.Subscribe(value => shown = value);
@@ -124,37 +124,37 @@ public sealed class ComposingExamples : ReactiveTest, IDisposable
             from left in ledger.Propose(new Transfer("ada", "bob", amount))
             from current in balance.WaitUntilCurrent()
             select shown;
-        // end
+        // end-snippet
     }
 
     [Fact]
     public void Retry_waits_for_an_account()
     {
-        // example
+        // begin-snippet: composing-what-happens-on-failure
         At(3, () => ledger.Propose(new Transfer("ada", "eve", 5)).Subscribe());
 
         var balance = ledger.Observe(Ledger.Balance, "eve").Retry();        // the query throws until the account exists
 
         Run(balance).AssertEqual(OnNext(3, 5));
-        // end
+        // end-snippet
     }
 
     [Fact]
     public void Index_is_there_on_request()
     {
-        // example
+        // begin-snippet: composing-defaults
         At(3, () => ledger.Propose(new Transfer("ada", "bob", 30)).Subscribe());
 
         var texts = ledger.Observe(Ledger.Balance, "bob").WithIndex().Select(latest => $"{latest.Value} at {latest.Index.Value}");
 
         Run(texts).AssertEqual(OnNext(1, "0 at 1"), OnNext(3, "30 at 3"));
-        // end
+        // end-snippet
     }
 
     [Fact]
     public void Subscriber_that_throws_ends_a_shared_subscription()
     {
-        // example
+        // begin-snippet: composing-shared-subscription-shares-its-failure
         At(3, () => ledger.Propose(new Transfer("ada", "bob", 30)).Subscribe());
         At(5, () => ledger.Propose(new Transfer("ada", "bob", 30)).Subscribe());
 
@@ -162,7 +162,7 @@ public sealed class ComposingExamples : ReactiveTest, IDisposable
         At(2, () => shared.Skip(1).Subscribe(_ => throw new FormatException()));
 
         Run(shared).AssertEqual(OnNext(1, 0), OnNext(3, 30));       // neither 60 nor an error
-        // end
+        // end-snippet
     }
 
     [Fact]
@@ -173,13 +173,13 @@ public sealed class ComposingExamples : ReactiveTest, IDisposable
         await using var ledger = RaftNode.Start(
             new() { Id = new(1), InitialConfiguration = members, Transport = transport, Storage = new InMemoryStorage() }, new Ledger());
 
-        // example
+        // begin-snippet: readme-observe-it
         var both = ledger.Observe(Ledger.Balance.For("ada"), Ledger.Balance.For("bob"));
         using var display = both.Subscribe(pair => Console.WriteLine(pair));    // both from the same state: never (70, 0)
 
         int left = await ledger.Propose(new Transfer("ada", "bob", 30)).Timeout(TimeSpan.FromSeconds(5)).Retry(3);     // at most once
         await both.WaitUntilCurrentAsync();                                     // (70, 30) has been printed
-        // end
+        // end-snippet
 
         Assert.Equal(70, left);
     }
@@ -187,7 +187,7 @@ public sealed class ComposingExamples : ReactiveTest, IDisposable
     [Fact]
     public void Readme_shows_a_transfer_that_outlasts_its_leader()
     {
-        // example
+        // begin-snippet: readme-test-it
         var options = SimulatedClusterOptions.Create(nodes: 3, seed: 42).WithStateMachine(new Ledger());
         using var cluster = new SimulatedCluster(options, new TestScheduler()).Start();
         cluster.RunFor(TimeSpan.FromSeconds(5));
@@ -199,6 +199,6 @@ public sealed class ComposingExamples : ReactiveTest, IDisposable
 
         Assert.Equal(70, cluster.Await(transfer));
         Assert.Equal(30, cluster.Await(ledger.ReadAsync(Ledger.Balance, "bob")));
-        // end
+        // end-snippet
     }
 }

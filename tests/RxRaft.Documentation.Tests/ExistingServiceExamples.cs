@@ -17,12 +17,12 @@ public sealed class ExistingServiceExamples
     public async Task Service_migrates_before_its_start_and_then_polls()
     {
         builder.Services.AddSingleton(orders);
-        // example
+        // begin-snippet: existing-services-example
         builder.Services.AddHealthChecks().AddCheck<DatabaseCheck>("database");
         builder.Services.AddRaftClient(builder.Configuration.GetSection("Raft"))
             .AddSingletonService<OrderPoller>(work => work.HealthCheck = "database")    // instead of AddHostedService<OrderPoller>()
             .AddLocks();                                                                // only for the migrations below
-        // end
+        // end-snippet
         using var app = builder.Build();
 
         await MigrateUnderLockAsync(app).WaitAsync(MaxWait);
@@ -48,16 +48,16 @@ public sealed class ExistingServiceExamples
 
     private async Task MigrateUnderLockAsync(IHost app)
     {
-        // example
+        // begin-snippet: existing-services-example-2
         var locks = app.Services.GetRequiredService<RaftLockProvider>();
         await using (await locks.CreateLock("migrations").AcquireAsync(TimeSpan.FromMinutes(5)))
             await MigrateAsync();       // your code, as before
-        // end
+        // end-snippet
     }
 
     private Task MigrateAsync() => Task.FromResult(orders.IsMigrated = true);
 
-    // example
+    // begin-snippet: existing-services-two-gaps
     internal sealed class OrderPoller(Orders orders, TimeProvider time, WorkContext work) : BackgroundService
     {
         protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -70,7 +70,7 @@ public sealed class ExistingServiceExamples
             }
         }
     }
-    // end
+    // end-snippet
 
     internal sealed class DatabaseCheck(Orders orders) : IHealthCheck
     {

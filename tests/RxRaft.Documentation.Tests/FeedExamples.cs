@@ -23,29 +23,29 @@ public sealed class FeedExamples
     [Fact]
     public async Task Node_and_client_have_the_feed()
     {
-        // example
+        // begin-snippet: feed-filters
         var account = new FeedFilter<ImmutableDictionary<string, long>, Deposit, long, string>(
             "account",
             selectState: (accounts, name) => accounts.Clear().Add(name, accounts.GetValueOrDefault(name)),
             includes: (deposit, _, name) => deposit.Account == name);
-        // end
+        // end-snippet
 
         using var host = await StartAsync(account);
         await using var client = Connect();
         var node = host.Services.GetRequiredService<RaftNode<ImmutableDictionary<string, long>, Deposit, long>>();
 
-        // example
+        // begin-snippet: feed-example
         using var subscription = node.ObserveChanges().Subscribe(change => Console.WriteLine(change switch
         {
             Change.Reset reset => $"{reset.State.Count} accounts",
             Change.Applied applied => $"{applied.Command.Account} now has {applied.Result}",
             _ => $"current at {change.Position}",
         }));
-        // end
+        // end-snippet
 
-        // example
+        // begin-snippet: feed-filters-2
         using var ada = client.ObserveChanges(account, "ada").Subscribe(Console.WriteLine);
-        // end
+        // end-snippet
 
         await client.ProposeAsync(new("ada", 100));
         await client.ProposeAsync(new("bob", 5));
@@ -147,7 +147,7 @@ public sealed class FeedExamples
 
     private static IObservable<IChangeSet<KeyValuePair<string, long>, string>> ToChangeSets(IObservable<Change> feed)
     {
-        // example
+        // begin-snippet: feed-dynamicdata-cache
         var balances = Observable.Create<IChangeSet<KeyValuePair<string, long>, string>>(observer =>
         {
             var cache = new SourceCache<KeyValuePair<string, long>, string>(account => account.Key);
@@ -159,7 +159,7 @@ public sealed class FeedExamples
             }, observer.OnError, observer.OnCompleted);
             return new CompositeDisposable(input, output, cache);
         });
-        // end
+        // end-snippet
 
         return balances;
     }
@@ -167,7 +167,7 @@ public sealed class FeedExamples
     [SuppressMessage("Security", "CA2100", Justification = "All statements are constants.")]
     private static async Task ProjectAsync(BankClient client, SqliteConnection database, CancellationToken stopping)
     {
-        // example
+        // begin-snippet: feed-table-in-database
         Run("CREATE TABLE IF NOT EXISTS balances (account TEXT PRIMARY KEY, balance INTEGER)");
         Run("CREATE TABLE IF NOT EXISTS feed (id INTEGER PRIMARY KEY, position TEXT)");
         FeedPosition? after = Run("SELECT position FROM feed") is string text ? FeedPosition.Parse(text) : null;
@@ -197,7 +197,7 @@ public sealed class FeedExamples
             foreach (var (number, value) in values.Index()) command.Parameters.AddWithValue($"@{number}", value);
             return command.ExecuteScalar();
         }
-        // end
+        // end-snippet
     }
 
     private BankClient Connect() => RaftClient.Connect(new() { Cluster = "bank", Addresses = [address] }, new Bank());

@@ -19,11 +19,11 @@ public sealed class HostingExamples
         var store   = new Store();
         var builder = CreateBuilder();
 
-        // example
+        // begin-snippet: hosting-example
         builder.Services.AddRaft(builder.Configuration.GetSection("Raft"))      // elects a leader
             .AddLeaderService<Cleaner>();                                       // runs on the leader only
         builder.Services.AddHealthChecks().AddRaft();
-        // end
+        // end-snippet
 
         builder.Services.AddSingleton(store);
         using var host = builder.Build();
@@ -38,11 +38,11 @@ public sealed class HostingExamples
         var balance = new TaskCompletionSource<long>();
         var builder = CreateBuilder();
 
-        // example
+        // begin-snippet: readme-run-it
         builder.Services.AddRaft(builder.Configuration.GetSection("Raft"), new Ledger())
             .AddLeaderService<Payday>();                                        // runs on the leader only
         builder.Services.AddHealthChecks().AddRaft();
-        // end
+        // end-snippet
 
         builder.Services.AddSingleton(balance);
         using var host = builder.Build();
@@ -57,19 +57,19 @@ public sealed class HostingExamples
         var builder = WebApplication.CreateSlimBuilder([.. CreateArguments(), "--urls=http://127.0.0.1:0"]);
         builder.Services.AddRaft(builder.Configuration.GetSection("Raft"));
 
-        // example
+        // begin-snippet: endpoints-during-start
         builder.UseRaftEarlyStart();
-        // end
+        // end-snippet
 
-        // example
+        // begin-snippet: endpoints
         builder.Services.AddAuthorizationBuilder().AddPolicy("operators", policy => policy.RequireRole("operator"));
         var app = builder.Build();
         app.MapRaft(new() { OperatorPolicy = "operators" });
-        // end
+        // end-snippet
 
-        // example
+        // begin-snippet: monitoring-dashboard
         app.MapRaftDashboard();       // the page /raft/dashboard
-        // end
+        // end-snippet
 
         await using var running = app;
         await app.StartAsync();
@@ -88,31 +88,31 @@ public sealed class HostingExamples
         builder.Services.AddRaft(builder.Configuration.GetSection("Raft"), new Bank());
         await using var app = builder.Build();
 
-        // example
+        // begin-snippet: endpoints-requests-that-cluster-cannot-serve
         app.UseRaftProblems();
-        // end
+        // end-snippet
 
-        // example
+        // begin-snippet: feed-feed-in-browser
         app.MapRaftFeed<ImmutableDictionary<string, long>, Deposit, long>("/accounts/{name}/events",
             reset: (accounts, http) => accounts.GetValueOrDefault($"{http.GetRouteValue("name")}"),
             applied: (item, http) => item.Command.Account == $"{http.GetRouteValue("name")}" ? item.Result : null);
-        // end
+        // end-snippet
 
-        // example
+        // begin-snippet: feed-filters-3
         var ownAccount = new FeedFilter<ImmutableDictionary<string, long>, Deposit, long, string>(
             "own-account",
             selectState: (accounts, name) => accounts.Clear().Add(name, accounts.GetValueOrDefault(name)),
             keys: (deposit, _) => [deposit.Account]);
-        // end
+        // end-snippet
 
         var bank = app.Services.GetRequiredService<IRaftClient<ImmutableDictionary<string, long>, Deposit, long>>();
 
-        // example
+        // begin-snippet: feed-filters-4
         app.MapRaftFeed<ImmutableDictionary<string, long>, Deposit, long>("/accounts/{name}/deposits",
             read: (http, after, end) => bank.ReadChangesAsync(ownAccount, $"{http.GetRouteValue("name")}", after, cancellationToken: end),
             reset: (accounts, _) => accounts.Values.Single(),
             applied: (item, _) => item.Result);
-        // end
+        // end-snippet
 
         await app.StartAsync();
         var node = app.Services.GetRequiredService<RaftNode<ImmutableDictionary<string, long>, Deposit, long>>();
@@ -155,12 +155,12 @@ public sealed class HostingExamples
         var builder = WebApplication.CreateSlimBuilder([.. CreateArguments(), "--Raft:Join=true", "--urls=http://127.0.0.1:0"]);
         builder.Services.AddRaft(builder.Configuration.GetSection("Raft"));
 
-        // example
+        // begin-snippet: monitoring-health-checks
         builder.Services.AddHealthChecks().AddRaftLiveness().AddRaftReadiness();
         await using var app = builder.Build();
         app.MapHealthChecks("/live", new() { Predicate = check => check.Tags.Contains("live") });       // 503: restart the process
         app.MapHealthChecks("/ready", new() { Predicate = check => check.Tags.Contains("ready") });     // 503: send no requests
-        // end
+        // end-snippet
 
         await app.StartAsync();
         using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new(app.Urls.Single()) };
@@ -182,7 +182,7 @@ public sealed class HostingExamples
         ];
     }
 
-    // example
+    // begin-snippet: leader-work-example
     public sealed class Cleaner(Store store, WorkContext work) : BackgroundService
     {
         protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -191,9 +191,9 @@ public sealed class HostingExamples
                 await store.CleanAsync(work.FencingToken, stoppingToken);
         }
     }
-    // end
+    // end-snippet
 
-    // example
+    // begin-snippet: hosting-example-2
     public sealed class Teller(IRaftClient<ImmutableDictionary<string, long>, Deposit, long> bank) : BackgroundService
     {
         public static readonly RaftQuery<ImmutableDictionary<string, long>, long> Total = new("total", accounts => accounts.Values.Sum());
@@ -205,7 +205,7 @@ public sealed class HostingExamples
             Console.WriteLine($"balance {balance} of {total}");
         }
     }
-    // end
+    // end-snippet
 
     public sealed class Store
     {

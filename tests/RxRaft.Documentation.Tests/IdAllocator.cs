@@ -4,7 +4,7 @@ using RxRaft;
 
 namespace Examples;
 
-// example
+// begin-snippet: serializers-other-formats
 public sealed class NumberSerializer : ISerializer<long>
 {
     public void Serialize(long value, IBufferWriter<byte> writer)
@@ -35,4 +35,4 @@ public sealed class IdAllocator : IStateMachine<long, long, long>
         return (checked(nextId + count), nextId);
     }
 }
-// end
+// end-snippet

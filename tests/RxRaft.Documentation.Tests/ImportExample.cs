@@ -7,7 +7,7 @@ using RxRaft.Testing;
 
 namespace Examples;
 
-// example
+// begin-snippet: ordering-import-that-several-processes-share
 public sealed class Importer(
     RaftWorkers workers, IRaftClient<Stock> warehouse, DeliveryFiles files) : BackgroundService
 {
@@ -22,7 +22,7 @@ public sealed class Importer(
             Console.WriteLine($"{name}: {inStock} in stock");
     }
 }
-// end
+// end-snippet
 
 public sealed class DeliveryFiles(TimeProvider time)
 {

@@ -15,7 +15,7 @@ public sealed class JobExamples
     [Fact]
     public void Nightly_job_runs_once_a_night()
     {
-        // example
+        // begin-snippet: jobs-test-week-in-second
         var options = SimulatedClusterOptions.Create(nodes: 3, seed: 42).WithServices((_, node) => node.AddRaft(section).AddWorkers());
         using var cluster = new SimulatedCluster(options, new HistoricalScheduler()).Start();
         cluster.AddClient("web-1", AddServices);
@@ -28,7 +28,7 @@ public sealed class JobExamples
         }
 
         Assert.Equal(7, reports.Written.Count);
-        // end
+        // end-snippet
         Assert.True(reports.Sweeps > 0);
     }
 
@@ -36,9 +36,9 @@ public sealed class JobExamples
     public void Voter_has_a_server_for_operators()
     {
         var services = new ServiceCollection();
-        // example
+        // begin-snippet: access-server-for-operators
         services.AddRaft(section).AddLocks().AddWorkers().AddOperatorServer();
-        // end
+        // end-snippet
 
         Assert.Contains(services, service => service.ImplementationType?.Name == "OperatorServer");
     }
@@ -46,14 +46,14 @@ public sealed class JobExamples
     private void AddServices(IServiceCollection services)
     {
         services.AddSingleton(reports);
-        // example
+        // begin-snippet: jobs-example
         services.AddRaftClient(section)     // or AddRaft
             .AddJob<NightlyReport>("report", "0 3 * * *", TimeZoneInfo.FindSystemTimeZoneById("Europe/Berlin"))
             .AddSingletonService<Sweeper>("sweeper", work => work.CanRestart = true);
-        // end
+        // end-snippet
     }
 
-    // example
+    // begin-snippet: jobs-example-2
     internal sealed class NightlyReport(Reports reports) : IScheduledJob
     {
         public Task ExecuteAsync(JobRun run, CancellationToken cancellationToken) =>
@@ -72,7 +72,7 @@ public sealed class JobExamples
             }
         }
     }
-    // end
+    // end-snippet
 
     internal sealed class Reports
     {

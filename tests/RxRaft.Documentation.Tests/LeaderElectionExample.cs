@@ -10,7 +10,7 @@ public sealed class LeaderElectionExample
         using var stopping = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         var (store, stop) = (new FencedStore(stopping), stopping.Token);
 
-        // example
+        // begin-snippet: rxraft
         var cluster = ClusterConfiguration.Of(1, 2, 3);
         var network = new InMemoryNetwork(cluster);                     // three nodes in one process, to try it out
         var nodes = cluster.Members.Select(id => RaftNode.Start(new()
@@ -26,7 +26,7 @@ public sealed class LeaderElectionExample
             while (!leadershipLost.IsCancellationRequested)             // on one node at a time
                 await store.WriteAsync("work of the leader", fencingToken, leadershipLost);
         }, stop)));
-        // end
+        // end-snippet
 
         foreach (var node in nodes) await node.DisposeAsync();
         Assert.True(store.HighestToken >= 1);

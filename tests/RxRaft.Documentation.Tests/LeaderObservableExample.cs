@@ -10,7 +10,7 @@ public sealed class LeaderObservableExample
     {
         var store = new Store();
 
-        // example
+        // begin-snippet: leader-work-without-host
         var cluster = ClusterConfiguration.Of(1, 2, 3);
         var network = new InMemoryNetwork(cluster);     // three nodes in one process, to try it out
         var nodes = cluster.Members.Select(id => RaftNode.Start(new()
@@ -24,7 +24,7 @@ public sealed class LeaderObservableExample
         foreach (var node in nodes)                     // ticks on one node at a time
             node.WhileLeader(token => Observable.Interval(TimeSpan.FromSeconds(1)).Select(_ => token))
                 .Subscribe(token => store.Sweep(fencingToken: token), error => Console.WriteLine(error));
-        // end
+        // end-snippet
 
         Assert.True(await store.FirstToken.Task.WaitAsync(TimeSpan.FromSeconds(60)) >= 1);
         foreach (var node in nodes) await node.DisposeAsync();

@@ -18,21 +18,21 @@ public sealed class LockExample
         ];
         var builder = Host.CreateEmptyApplicationBuilder(new() { Args = [.. settings.Select(setting => $"--Raft:{setting}")] });
 
-        // example
+        // begin-snippet: locks-example
         builder.Services.AddRaft(builder.Configuration.GetSection("Raft")).AddLocks();
-        // end
+        // end-snippet
 
         using (var host = builder.Build())
         {
             await host.StartAsync();
             var locks = host.Services.GetRequiredService<RaftLockProvider>();
 
-            // example
+            // begin-snippet: locks-example-2
             await using (var handle = await locks.CreateLock("invoices").AcquireAsync(TimeSpan.FromSeconds(30)))
             {
                 await store.WriteAsync("next invoice", handle.FencingToken, handle.HandleLostToken);
             }
-            // end
+            // end-snippet
 
             await host.StopAsync();
         }

@@ -16,15 +16,15 @@ public sealed class ManyObserversExample
         using var cluster = new SimulatedCluster(options, new TestScheduler());
         var node = cluster.Start().GetNode<ImmutableDictionary<string, long>, Deposit, long>(cluster.Nodes[0]);
 
-        // example
+        // begin-snippet: many-observers-example
         var balanceOf = new RaftQuery<ImmutableDictionary<string, long>, string, long>(
                 "balance", (accounts, name) => accounts.GetValueOrDefault(name))
             .ChangedBy((Deposit deposit) => [deposit.Account]);
-        // end
+        // end-snippet
 
-        // example
+        // begin-snippet: many-observers-example-2
         using var subscription = node.Observe(balanceOf, "ada").Subscribe(balance => Console.WriteLine(balance));
-        // end
+        // end-snippet
 
         var value = node.Observe(balanceOf, "ada").Skip(1).FirstAsync().ToTask();
         cluster.RunFor(TimeSpan.FromSeconds(5));

@@ -11,7 +11,7 @@ public sealed class MarbleExample
     [Fact]
     public void Another_node_leads_after_a_crash()
     {
-        // example
+        // begin-snippet: simulation-marble-test
         var scheduler = new TestScheduler();
         using var cluster = new SimulatedCluster(SimulatedClusterOptions.Create(nodes: 3, seed: 42), scheduler).Start();
         const long Second = TimeSpan.TicksPerSecond;
@@ -23,6 +23,6 @@ public sealed class MarbleExample
             created: 0, subscribed: Second / 10, disposed: 2 * Second);
 
         leaders.Messages.AssertEqual(ReactiveTest.OnNext(Second / 2, "S1 leads T1"), ReactiveTest.OnNext(Second * 13 / 10, "S3 leads T2"));
-        // end
+        // end-snippet
     }
 }

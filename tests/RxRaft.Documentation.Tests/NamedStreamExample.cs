@@ -18,10 +18,10 @@ public sealed class NamedStreamExample
         }, new Bank());
         var deposits = Observable.Range(1, 3).Select(amount => new Deposit("ada", amount));
 
-        // example
+        // begin-snippet: ordering-resuming-stream
         var import = node.ProposeResumable("deposits-2030-01.csv", applied => deposits.Skip((int)applied));
         await import.Retry(3).ForEachAsync(balance => Console.WriteLine(balance));
-        // end
+        // end-snippet
 
         Assert.Equal(0, await import.Count());
         Assert.Equal(6, await node.ReadAsync(accounts => accounts["ada"]));

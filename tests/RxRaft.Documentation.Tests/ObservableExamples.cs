@@ -13,11 +13,11 @@ public sealed class ObservableExamples
         var (scheduler, store) = (new TestScheduler(), new Store());
         var node = StartNode(scheduler);
 
-        // example
+        // begin-snippet: leader-work-leader-work-as-observable
         using var sweeping = node
             .WhileLeader(token => Observable.Interval(TimeSpan.FromSeconds(1), scheduler).Select(_ => token))
             .Subscribe(token => store.Sweep(fencingToken: token), error => Console.WriteLine($"No more sweeps: {error}"));
-        // end
+        // end-snippet
 
         scheduler.AdvanceBy(TimeSpan.FromSeconds(3.5).Ticks);
         await node.DisposeAsync();
@@ -30,10 +30,10 @@ public sealed class ObservableExamples
     {
         await using var node = StartNode(scheduler: null);
 
-        // example
+        // begin-snippet: observables-example
         var leadership = await node.Leadership.FirstAsync(current => current.Leader.IsSome);
         Console.WriteLine(leadership);          // for example "S1 leads T1798200000000"
-        // end
+        // end-snippet
 
         Assert.Equal($"S1 leads {node.Status.Term}", $"{leadership}");
     }

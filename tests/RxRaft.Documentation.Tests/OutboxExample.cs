@@ -27,10 +27,10 @@ public sealed class OutboxExample
         {
             services.AddSingleton(server);
 
-            // example
+            // begin-snippet: outbox-example-2
             services.AddRaft(section, new Club())
                 .AddOutbox<Mail, MailSender>(pending: club => club.Unsent, done: key => new MarkSent(key));
-            // end
+            // end-snippet
         });
         using var cluster = new SimulatedCluster(options, new TestScheduler()).Start();
         cluster.RunFor(TimeSpan.FromSeconds(5));

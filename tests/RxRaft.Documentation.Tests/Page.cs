@@ -20,7 +20,7 @@ internal sealed record Page(string Path, string Text)
 
     /// <summary>The C# blocks, each with its indentation and line breaks.</summary>
     public IEnumerable<string> CSharpBlocks =>
-        Regex.Matches(Text, @"```csharp\n(.*?)```", RegexOptions.Singleline).Select(block => block.Groups[1].Value);
+        Regex.Matches(Text, @"```(?:cs|csharp)\n(.*?)```", RegexOptions.Singleline).Select(block => block.Groups[1].Value);
 
     /// <summary>The targets of all links, inline code and code blocks left out.</summary>
     public IEnumerable<string> Links =>

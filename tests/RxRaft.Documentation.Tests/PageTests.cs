@@ -18,7 +18,7 @@ public sealed class PageTests
         var unknown = from page in PagesWithTests
                       from block in page.CSharpBlocks
                       where !compiled.Contains(Normalize(block))
-                      select $"{page.Path}:\n{block}";
+                      select $"{page.Path} differs from the tests; .ci/snippets copies their examples:\n{block}";
 
         AssertNone(unknown);
     }
@@ -119,8 +119,9 @@ public sealed class PageTests
 
     private static void AssertNone(IEnumerable<string> problems) => Assert.True(!problems.Any(), string.Join('\n', problems));
 
+    /// <remarks>The brackets keep MarkdownSnippets from taking this pattern for a marker.</remarks>
     private static IEnumerable<string> FindExamples(Page file) =>
-        Regex.Matches(file.Text, @"^ *// example\n(.*?)^ *// end$", RegexOptions.Singleline | RegexOptions.Multiline)
+        Regex.Matches(file.Text, @"^ *// begin[-]snippet: \S+\n(.*?)^ *// end[-]snippet$", RegexOptions.Singleline | RegexOptions.Multiline)
             .Select(example => Normalize(example.Groups[1].Value));
 
     /// <summary>Without usings, indentation and empty lines.</summary>

@@ -18,10 +18,10 @@ public sealed class PartExamples
     [Fact]
     public async Task Change_of_the_settings_reaches_the_options()
     {
-        // example
+        // begin-snippet: settings-example
         builder.Services.AddRaft(builder.Configuration.GetSection("Raft")).AddSettings();       // or AddRaftClient
         builder.Services.AddOptions<OrderLimits>().BindConfiguration("Limits");
-        // end
+        // end-snippet
         using var host = builder.Build();
         await host.StartAsync();
         var settings = host.Services.GetRequiredService<RaftSettings>();
@@ -31,23 +31,23 @@ public sealed class PartExamples
             if (limits.MaxItems == 20) changed.TrySetResult(limits);
         });
 
-        // example
+        // begin-snippet: settings-example-2
         await settings.SetAsync("Limits:MaxItems", "10");
 
         bool isApplied = await settings.TryChangeAsync(new SettingsChange()
             .If("Limits:MaxItems", "10")        // compare-and-set; null means that the key must not exist
             .Set("Limits:MaxItems", "20")
             .Set("Limits:MaxPrice", "500"));    // both or neither
-        // end
+        // end-snippet
 
-        // example
+        // begin-snippet: settings-example-3
         await settings.ChangeAsync(new SettingsChange().SetList("Limits:Partners", "acme", "initech").By("ada"));
-        // end
+        // end-snippet
 
-        // example
+        // begin-snippet: settings-invalid-values
         var rejection = await settings.ChangeAndWaitAsync(new SettingsChange().Set("Limits:MaxItems", "30"));
         if (rejection.Case is SettingsRejection { IsCausedByChange: true } caused) await settings.UndoAsync(caused.Revision);
-        // end
+        // end-snippet
 
         Assert.True(isApplied);
         Assert.Equal("initech", (await settings.ReadAsync())["Limits:Partners:1"]);
@@ -72,14 +72,14 @@ public sealed class PartExamples
     [Fact]
     public async Task State_machine_becomes_a_part()
     {
-        // example
+        // begin-snippet: parts-example
         var total = new RaftQuery<ImmutableDictionary<string, long>, long>("total", accounts => accounts.Values.Sum());
         var bank = new RaftPart<ImmutableDictionary<string, long>, Deposit, long>("bank", new Bank(), total)
         {
             Describe = (state, now) => [new("accounts", ["name", "balance"], state.Select(pair => new[] { pair.Key, $"{pair.Value}" }))],
         };
         builder.Services.AddRaft(builder.Configuration.GetSection("Raft")).AddPart(bank);
-        // end
+        // end-snippet
         using var host = builder.Build();
         await host.StartAsync();
         var client = host.Services.GetRequiredService<IRaftClient<ImmutableDictionary<string, long>, Deposit, long>>();
@@ -97,11 +97,11 @@ public sealed class PartExamples
         {
             services.AddSingleton(server);
 
-            // example
+            // begin-snippet: parts-example-2
             services.AddRaft(section).AddPart(
                 new RaftPart<Members, ICommand<Members>, RaftResult>("club", new Club()),
                 part => part.AddOutbox<Mail, MailSender>(pending: club => club.Unsent, done: key => new MarkSent(key)));
-            // end
+            // end-snippet
         });
         using var cluster = new SimulatedCluster(options, new TestScheduler()).Start();
         cluster.RunFor(TimeSpan.FromSeconds(5));
@@ -119,11 +119,11 @@ public sealed class PartExamples
         var section = builder.Configuration.GetSection("None");
         var options = SimulatedClusterOptions.Create(nodes: 1, seed: 1).WithServices((_, services) =>
         {
-            // example
+            // begin-snippet: parts-example-3
             services.AddRaft(section).AddPart(
                 new RaftPart<ImmutableDictionary<string, long>, Deposit, long>("bank", new Bank()),
                 part => part.AddAlarm(new("BankIsFull"), states => states.Select(bank => bank.Count > 100 ? "Close old accounts" : null)));
-            // end
+            // end-snippet
         });
         using var cluster = new SimulatedCluster(options, new TestScheduler()).Start();
         cluster.RunFor(TimeSpan.FromSeconds(5));

@@ -8,7 +8,7 @@ using RxRaft.Storage;
 
 namespace Examples;
 
-// example
+// begin-snippet: storage-example
 [Experimental("RXRAFT001")]
 public sealed class ReportingStorage(IStorage inner, Action<LogPosition> onDurable) : IStorage
 {
@@ -32,4 +32,4 @@ public sealed class ReportingStorage(IStorage inner, Action<LogPosition> onDurab
 
     public Option<Stream> OpenSnapshot(Snapshot snapshot) => inner.OpenSnapshot(snapshot);
 }
-// end
+// end-snippet

@@ -19,9 +19,9 @@ public sealed class RestoreExample
         public override (Cluster State, int Result) Apply(Cluster state, string command, ApplyContext context) =>
             (state with { Jobs = state.Jobs.Add(command) }, state.Jobs.Count + 1);
 
-        // example
+        // begin-snippet: state-machines-after-restore
         public override Cluster ApplyRestore(Cluster state, bool isClone, ApplyContext context) =>
             state with { Workers = [], Webhook = isClone ? null : state.Webhook };       // the new workers register themselves
-        // end
+        // end-snippet
     }
 }

@@ -16,13 +16,13 @@ public sealed class ScanExample
         var boot = Raft.Boot(new NodeId(1), ClusterConfiguration.Of(1), ProtocolOptions.Default, PersistentState.Empty, startId: 42);
         var (effects, scheduler) = (new List<Effect>(), new TestScheduler());
 
-        // example
+        // begin-snippet: readme
         Observable.Merge(messages, ticks, requests, results)
             .Scan(boot, (last, input) => Raft.Step(last.State, input))      // pure: no clock, I/O or locks
             .SelectMany(step => step.Effects)                               // write, send, apply
             .SelectMany(Perform)
             .Subscribe(results);
-        // end
+        // end-snippet
 
         ticks.OnNext(new Input.Tick { At = boot.State.NextDeadline });
         scheduler.Start();

@@ -12,7 +12,7 @@ public sealed class ServiceSimulationExample
 {
     private readonly IConfiguration section = new ConfigurationBuilder().Build();
 
-    // example
+    // begin-snippet: testing-example
     [Fact]
     public void Payday_continues_at_the_next_leader()
     {
@@ -41,5 +41,5 @@ public sealed class ServiceSimulationExample
                 receipts.Add(await node.ProposeAsync(new Deposit("ada", 100), stoppingToken));
         }
     }
-    // end
+    // end-snippet
 }

@@ -8,7 +8,7 @@ public sealed class SimulationExample
     [Fact]
     public void Another_node_leads_after_a_crash()
     {
-        // example
+        // begin-snippet: rxraft-testing
         var scheduler = new TestScheduler();
         using var cluster = new SimulatedCluster(SimulatedClusterOptions.Create(nodes: 3, seed: 42), scheduler).Start();
         var seen = new List<string>();
@@ -18,6 +18,6 @@ public sealed class SimulationExample
         cluster.Crash(cluster.Leader.Single());
         scheduler.AdvanceBy(TimeSpan.FromSeconds(1).Ticks);
         Assert.Equal(["no leader in T0", "S1 leads T1", "no leader in T1", "S3 leads T2"], seen);
-        // end
+        // end-snippet
     }
 }

@@ -6,7 +6,7 @@ namespace Examples;
 
 public sealed class SimulationExamples
 {
-    // example
+    // begin-snippet: simulation-scenarios-of-your-own
     [Fact]
     public void Isolated_leader_is_replaced_and_follows_the_new_one()
     {
@@ -42,9 +42,9 @@ public sealed class SimulationExamples
 
         Assert.Equal(100, cluster.Await(balance));
     }
-    // end
+    // end-snippet
 
-    // example
+    // begin-snippet: simulation-example
     [Theory]
     [InlineData(1), InlineData(2), InlineData(3)]
     public void Bank_keeps_every_deposit_whatever_fails(ulong seed)
@@ -54,5 +54,5 @@ public sealed class SimulationExamples
 
         Swarm.Run(seed, swarm => swarm.WithWorkload(workload));
     }
-    // end
+    // end-snippet
 }

@@ -3,7 +3,7 @@ using RxRaft;
 
 namespace Examples;
 
-// example
+// begin-snippet: guides-bank-in-examples
 public sealed record Deposit(string Account, long Amount);
 
 public sealed class Bank : JsonStateMachine<ImmutableDictionary<string, long>, Deposit, long>
@@ -17,7 +17,7 @@ public sealed class Bank : JsonStateMachine<ImmutableDictionary<string, long>, D
         return (accounts.SetItem(deposit.Account, balance), balance);
     }
 }
-// end
+// end-snippet
 
 public sealed class StateMachineExample
 {
@@ -36,10 +36,10 @@ public sealed class StateMachineExample
 
         foreach (var node in nodes)
         {
-            // example
+            // begin-snippet: guides-bank-in-examples-2
             long balance = await node.ProposeAsync(new Deposit("ada", 100));        // applied exactly once; call any node
             long seen    = await node.ReadAsync(accounts => accounts["ada"]);       // linearizable: never stale
-            // end
+            // end-snippet
             Assert.Equal(balance, seen);
         }
 
@@ -70,10 +70,10 @@ public sealed class StateMachineExample
 
         async Task PrintAsync()
         {
-            // example
+            // begin-snippet: feed-example-2
             await foreach (var change in node.ReadChangesAsync())   // node.ObserveChanges() is the IObservable
                 Console.WriteLine(change);                          // Reset, Applied or CaughtUp
-            // end
+            // end-snippet
         }
     }
 }

@@ -13,7 +13,7 @@ public sealed class SwarmExamples(ITestOutputHelper output)
 {
     private readonly IConfiguration section = new ConfigurationBuilder().Build();
 
-    // example
+    // begin-snippet: swarm-example
     [Fact]
     public void Each_order_gets_one_invoice()
     {
@@ -29,7 +29,7 @@ public sealed class SwarmExamples(ITestOutputHelper output)
         });
         output.WriteLine($"{report}");
     }
-    // end
+    // end-snippet
 
     [Fact]
     [Trait("Category", "Slow")]
@@ -65,13 +65,13 @@ public sealed class SwarmExamples(ITestOutputHelper output)
         {
             var database = new Database(orders: 600);
             Configure(swarm.Without(Faults.Default), database);
-            // example
+            // begin-snippet: swarm-faults-of-your-own
             swarm.With(new Fault("the database is down", incident =>
             {
                 database.IsDown = true;
                 incident.OnEnd(() => database.IsDown = false);
             }));
-            // end
+            // end-snippet
         });
 
         Assert.Contains("the database is down", result.Faults);
@@ -85,14 +85,14 @@ public sealed class SwarmExamples(ITestOutputHelper output)
         var options = SimulatedClusterOptions.Create(nodes: 3, seed: 42)
             .WithServices((_, services) => services.AddSingleton(reports).AddRaft(section).AddLeaderService<NightlyReport>());
         using var cluster = new SimulatedCluster(options, new HistoricalScheduler()).Start();
-        // example
+        // begin-snippet: testing-nightly-jobs
         cluster.RunFor(TimeSpan.FromSeconds(5));        // it is midnight, and the job starts to wait for 3 o'clock
         for (var day = 0; day < 7; day++)
         {
             cluster.AdvanceWallClock(TimeSpan.FromHours(day == 0 ? 3 : 24));
             cluster.RunFor(TimeSpan.FromSeconds(30));   // enough for one run of the job
         }
-        // end
+        // end-snippet
 
         Assert.Equal(Enumerable.Range(1, 7).Select(day => (day, 3)), reports.Select(date => (date.Day, date.Hour)));
     }

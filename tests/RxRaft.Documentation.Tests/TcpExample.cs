@@ -27,7 +27,7 @@ public sealed class TcpExample
 
         async Task<long> DepositAsync(NodeId id, Dictionary<NodeId, EndPoint> peers, string directory)
         {
-            // example
+            // begin-snippet: hosting-without-host
             await using var transport = TcpTransport.Start(new(cluster, id, (IPEndPoint)peers[id]) { Peers = peers });
             using var storage = FileStorage.Open(directory, cluster, id);
             await using var node = RaftNode.Start(new()
@@ -37,7 +37,7 @@ public sealed class TcpExample
                 Transport = transport,
                 Storage = storage,
             }, new Bank());
-            // end
+            // end-snippet
 
             var balance = await node.ProposeAsync(new Deposit("ada", 100));
             if (balance == 300) founded.SetResult();

@@ -6,7 +6,7 @@ using RxRaft.Testing;
 
 namespace Examples;
 
-// example
+// begin-snippet: serializers-sorted-collections
 public sealed class JobQueue : JsonStateMachine<ImmutableSortedSet<string>, string, string?>
 {
     public override ImmutableSortedSet<string> InitialState => ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
@@ -18,9 +18,9 @@ public sealed class JobQueue : JsonStateMachine<ImmutableSortedSet<string>, stri
         : jobs.Min is { } first ? (jobs.Remove(first), first)
         : (jobs, null);
 }
-// end
+// end-snippet
 
-// example
+// begin-snippet: time-durations
 public sealed record Acquire(string Owner, TimeSpan Duration);
 
 public sealed record Holder(string Owner, TimeSpan Until);
@@ -34,9 +34,9 @@ public sealed class LockService : JsonStateMachine<Holder, Acquire, bool>
             ? (new(acquire.Owner, context.ElapsedTime + acquire.Duration), true)
             : (holder, false);
 }
-// end
+// end-snippet
 
-// example
+// begin-snippet: upgrades-example
 public sealed record AcquireV2(string Owner, TimeSpan Duration, bool? Force = null);
 
 public sealed class LockServiceV2 : JsonStateMachine<Holder, AcquireV2, bool>
@@ -55,14 +55,14 @@ public sealed class LockServiceV2 : JsonStateMachine<Holder, AcquireV2, bool>
             : (holder, false);
     }
 }
-// end
+// end-snippet
 
 public sealed class UpgradeExample
 {
     [Fact]
     public void New_version_can_replace_the_old_one()
     {
-        // example
+        // begin-snippet: upgrades-example-2
         var second = TimeSpan.FromSeconds(1);
         var result = RollingUpgradeTest.Run(
             new WorkloadDefinition<Holder, Acquire, bool>(
@@ -70,7 +70,7 @@ public sealed class UpgradeExample
             new WorkloadDefinition<Holder, AcquireV2, bool>(
                 new LockServiceV2(), (random, _, _) => new($"client {random.NextInt(3)}", second, random.NextBool(0.2) ? true : null)));
         Assert.Empty(result.UntestedCommands);
-        // end
+        // end-snippet
     }
 
     [Fact]
@@ -84,11 +84,11 @@ public sealed class UpgradeExample
         var backupPath = Path.GetTempFileName();
         await using (var file = File.Create(backupPath)) await backup.WriteToAsync(file);
 
-        // example
+        // begin-snippet: upgrades-try-it-on-your-data
         var result = BackupUpgradeTest.Run(backupPath, oldVersion: new LockService(), newVersion: new LockServiceV2());
         Assert.True(result.CommandCount > 0);
         Assert.NotEmpty(result.State.Owner);        // what the migration must keep
-        // end
+        // end-snippet
         File.Delete(backupPath);
     }
 

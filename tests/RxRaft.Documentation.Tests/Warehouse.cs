@@ -3,7 +3,7 @@ using RxRaft;
 
 namespace Examples;
 
-// example
+// begin-snippet: state-machines-example
 public sealed record Stock(ImmutableDictionary<string, long> Quantities);
 
 public sealed record Shipment(bool IsAccepted, long InStock);
@@ -38,4 +38,4 @@ public sealed class Warehouse : JsonStateMachine<Stock>
 
     public override Stock InitialState => new(ImmutableDictionary<string, long>.Empty);
 }
-// end
+// end-snippet

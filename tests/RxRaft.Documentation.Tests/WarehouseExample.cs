@@ -19,7 +19,7 @@ public sealed class WarehouseExample
     {
         var builder = WebApplication.CreateSlimBuilder(["--environment=Development"]);
         builder.WebHost.UseTestServer();
-        // example
+        // begin-snippet: state-machines-example-2
         builder.Services.AddRaft(builder.Configuration.GetSection("Raft"), new Warehouse());
         var app = builder.Build();
         app.UseRaftProblems();
@@ -28,15 +28,15 @@ public sealed class WarehouseExample
             warehouse.ProposeAsync(delivery));
         app.MapGet("/stock/{product}", (string product, IRaftClient<Stock> warehouse) =>
             warehouse.ReadAsync(Warehouse.InStock, product));
-        // end
-        // example
+        // end-snippet
+        // begin-snippet: idempotency-example
         app.MapPost("/customers/{customer:int}/shipments", (
             int customer,
             Ship shipment,
             [FromHeader(Name = "Idempotency-Key")] Guid requestId,
             IRaftClient<Stock> warehouse) =>
             warehouse.ProposeAsync(shipment, idempotencyKey: $"{customer}/{requestId}"));
-        // end
+        // end-snippet
         await using var running = app;
         await app.StartAsync();
         using var client = app.GetTestClient();
@@ -59,11 +59,11 @@ public sealed class WarehouseExample
         var options = SimulatedClusterOptions.Create(nodes: 1, seed: 1).WithStateMachine(new Warehouse());
         using var cluster = new SimulatedCluster(options, new TestScheduler()).Start();
         var (warehouse, seen) = (cluster.GetNode<Stock>(cluster.Nodes[0]), new List<Shipment>());
-        // example
+        // begin-snippet: state-machines-where-commands-of-several-types-meet
         IObservable<Shipment> shipments = warehouse.ObserveChanges()
             .OfType<FeedItem<Stock, ICommand<Stock>, RaftResult>.Applied>()
             .SelectMany(item => item.Command is Ship ship ? new[] { item.Result.For(ship) } : []);
-        // end
+        // end-snippet
         using var subscription = shipments.Subscribe(seen.Add);
 
         cluster.Await(warehouse.ProposeAsync(new Receive("tea", 5)));
@@ -76,9 +76,9 @@ public sealed class WarehouseExample
     public void Endpoints_can_write_the_results_of_LanguageExt()
     {
         var services = new ServiceCollection();
-        // example
+        // begin-snippet: serializers-results-of-languageext
         services.ConfigureHttpJsonOptions(json => json.SerializerOptions.AddConvertersOf(new Warehouse()));
-        // end
+        // end-snippet
         using var provider = services.BuildServiceProvider();
         var options = provider.GetRequiredService<IOptions<Microsoft.AspNetCore.Http.Json.JsonOptions>>().Value.SerializerOptions;
 

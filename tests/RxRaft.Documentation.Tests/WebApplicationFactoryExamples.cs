@@ -20,13 +20,13 @@ public sealed class WebApplicationFactoryExamples
     [Fact]
     public async Task One_line_replaces_the_settings_of_production()
     {
-        // example
+        // begin-snippet: testing-webapplicationfactory
         using var factory = new WebApplicationFactory<Program>()
             .WithWebHostBuilder(web => web.ConfigureTestServices(services => services.UseInMemoryRaft()));
 
         var response = await factory.CreateClient().PostAsJsonAsync("/deposits", new Deposit("ada", 100));
         Assert.Equal("100", await response.Content.ReadAsStringAsync());
-        // end
+        // end-snippet
     }
 
     [Fact]

@@ -8,7 +8,7 @@ using RxRaft.Testing;
 
 namespace Examples;
 
-// example
+// begin-snippet: outbox-webhook
 public sealed class WebhookSender(IHttpClientFactory clients) : IOutboxHandler<Mail>
 {
     public async Task HandleAsync(OutboxItem<Mail> item, long fencingToken, CancellationToken cancellationToken)
@@ -19,7 +19,7 @@ public sealed class WebhookSender(IHttpClientFactory clients) : IOutboxHandler<M
         response.EnsureSuccessStatusCode();
     }
 }
-// end
+// end-snippet
 
 public sealed class WebhookExample
 {

@@ -23,22 +23,22 @@ public sealed class WorkerExamples
         {
             services.AddSingleton(index);
 
-            // example
+            // begin-snippet: workers-example
             services.AddRaftClient(section).AddWorkers();       // each node: services.AddRaft(section).AddWorkers()
             services.AddHostedService<Indexer>();
-            // end
+            // end-snippet
         });
         cluster.RunFor(TimeSpan.FromSeconds(3));
         cluster.Invoke(cluster.Nodes[0], services =>
         {
             var (workers, scheduler) = (services.GetRequiredService<RaftWorkers>(), services.GetRequiredService<IScheduler>());
 
-            // example
+            // begin-snippet: workers-service-discovery-and-observables
             var group = workers.Join("indexers", partitions: 16, value: "http://web-1:8080");
             group.Members.Subscribe(members => addresses = [.. members.Select(member => member.Value)]);
             group.WhileOwner(partition => Observable.Interval(TimeSpan.FromSeconds(1), scheduler).Select(_ => partition.Number))
                 .Subscribe(due.Add);
-            // end
+            // end-snippet
         });
 
         cluster.RunFor(TimeSpan.FromSeconds(1.5));
@@ -63,7 +63,7 @@ public sealed class WorkerExamples
 
     private static async Task IndexAsync(RaftWorkers workers, SearchIndex index, CancellationToken stoppingToken)
     {
-        // example
+        // begin-snippet: workers-work-that-fails-or-hangs
         var group = workers.Join("indexers", partitions: 16, configure: work => work.ProgressTimeout = TimeSpan.FromMinutes(1));
         await group.RunWhileOwnerAsync(async (partition, context, stop) =>
         {
@@ -73,17 +73,17 @@ public sealed class WorkerExamples
                 context.ReportProgress();
             }
         }, stoppingToken);
-        // end
+        // end-snippet
     }
 
-    // example
+    // begin-snippet: workers-example-2
     private sealed class Indexer(RaftWorkers workers, SearchIndex index) : BackgroundService
     {
         protected override Task ExecuteAsync(CancellationToken stoppingToken) => workers
             .Join("indexers", partitions: 16)
             .RunWhileOwnerAsync((partition, stop) => index.FollowAsync(partition.Number, partition.FencingToken, stop), stoppingToken);
     }
-    // end
+    // end-snippet
 
     private sealed class SearchIndex
     {

@@ -81,14 +81,14 @@ public abstract class FenceTests
         await Holder.SaveChangesAsync(db);
         var (fence, stoppingToken) = (Holder, CancellationToken.None);
 
-        // example
+        // begin-snippet: databases-executeupdate-executedelete-and-sql
         await fence.ExecuteAsync(db, async stop =>
         {
             await db.Invoices.Where(invoice => invoice.Customer == "test").ExecuteDeleteAsync(stop);
             db.Invoices.Add(new() { Customer = "new" });
             await db.SaveChangesAsync(stop);
         }, stoppingToken);
-        // end
+        // end-snippet
 
         Assert.Equal(["new", "old"], ReadInvoices().Select(invoice => invoice.Customer).Order());
     }

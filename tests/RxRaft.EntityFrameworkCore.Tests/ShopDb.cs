@@ -11,7 +11,7 @@ public class ShopDb(DbContextOptions options) : DbContext(options)
 {
     public DbSet<Invoice> Invoices => Set<Invoice>();
 
-    // example
+    // begin-snippet: databases-example
     protected override void OnModelCreating(ModelBuilder modelBuilder) => modelBuilder.AddFences();
-    // end
+    // end-snippet
 }

@@ -15,12 +15,12 @@ public sealed class SqliteFenceTests : FenceTests, IDisposable
         await db.Database.EnsureCreatedAsync();
         var (fencingToken, stop) = (7L, CancellationToken.None);
 
-        // example
+        // begin-snippet: rxraft-entityframeworkcore
         var fence = new Fence("invoices", fencingToken);
         await fence.ClaimAsync(db, stop);               // before the first read
         db.Invoices.Add(new() { Customer = "Ada" });
         await fence.SaveChangesAsync(db, stop);         // throws FencedException if there is a newer holder
-        // end
+        // end-snippet
 
         Assert.Single(ReadInvoices());
     }

@@ -111,10 +111,10 @@ public sealed class ConfigurationTests : IAsyncLifetime
         AddSilo(builder);
         using var siloHost = builder.Build();
         builder = CreateBuilder();
-        // example
+        // begin-snippet: orleans-example-2
         var raft = builder.Services.AddRaftClient(builder.Configuration.GetSection("RaftClient"));
         builder.UseOrleansClient(client => client.UseRaftClustering(raft));
-        // end
+        // end-snippet
         using var clientHost = builder.Build();
 
         await Task.WhenAll(siloHost.StartAsync(), clientHost.StartAsync());
@@ -137,12 +137,12 @@ public sealed class ConfigurationTests : IAsyncLifetime
 
     private static void AddSilo(HostApplicationBuilder builder)
     {
-        // example
+        // begin-snippet: orleans-example
         var settings = builder.Configuration;
         var raft = settings["Raft:DataDirectory"] is null
             ? builder.Services.AddRaftClient(settings.GetSection("RaftClient"))
             : builder.Services.AddRaft(settings.GetSection("Raft"));            // a voter
         builder.UseOrleans(silo => silo.UseRaftClustering(raft));
-        // end
+        // end-snippet
     }
 }

@@ -4,7 +4,7 @@ using RxRaft.Protocol;
 namespace Examples.Walk;
 
 [System.Diagnostics.CodeAnalysis.Experimental("RXRAFT001")]
-// example
+// begin-snippet: raft-as-a-scan-step-election-by-hand-2
 public static class ByHand
 {
     public static void Run(TextWriter output)
@@ -51,4 +51,4 @@ public static class ByHand
     private static string Describe(Effect effect) =>
         effect is Effect.Send send ? $"Send {send.Message.GetType().Name} to {send.To}" : effect.GetType().Name;
 }
-// end
+// end-snippet

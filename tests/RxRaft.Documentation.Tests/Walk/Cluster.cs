@@ -8,7 +8,7 @@ using RxRaft.Protocol;
 namespace Examples.Walk;
 
 [System.Diagnostics.CodeAnalysis.Experimental("RXRAFT001")]
-// example
+// begin-snippet: raft-as-a-scan-put-function-into-scan
 public static class Cluster
 {
     public static IObservable<Transition> Run(IObservable<NodeId> crashes, IScheduler scheduler) =>
@@ -36,4 +36,4 @@ public static class Cluster
             }
         });
 }
-// end
+// end-snippet

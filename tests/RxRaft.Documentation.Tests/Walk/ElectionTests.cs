@@ -6,7 +6,7 @@ using RxRaft.Protocol;
 namespace Examples.Walk;
 
 [System.Diagnostics.CodeAnalysis.Experimental("RXRAFT001")]
-// example
+// begin-snippet: raft-as-a-scan-test-scan-with-marbles
 public sealed class ElectionTests : ReactiveTest
 {
     private const long Ms = TimeSpan.TicksPerMillisecond;
@@ -32,4 +32,4 @@ public sealed class ElectionTests : ReactiveTest
             OnNext(800 * Ms, "S2 leads T2"));
     }
 }
-// end
+// end-snippet

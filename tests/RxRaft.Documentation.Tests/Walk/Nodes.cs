@@ -4,7 +4,7 @@ using RxRaft.Protocol;
 namespace Examples.Walk;
 
 [System.Diagnostics.CodeAnalysis.Experimental("RXRAFT001")]
-// example
+// begin-snippet: raft-as-a-scan-step-election-by-hand
 public static class Nodes
 {
     public static readonly ClusterConfiguration Configuration = ClusterConfiguration.Of(1, 2, 3);
@@ -25,4 +25,4 @@ public static class Nodes
         }
     }
 }
-// end
+// end-snippet

@@ -5,7 +5,7 @@ using RxRaft;
 namespace Examples.Walk;
 
 [System.Diagnostics.CodeAnalysis.Experimental("RXRAFT001")]
-// example
+// begin-snippet: raft-as-a-scan-put-function-into-scan-2
 public static class WithScan
 {
     public static void Run(TextWriter output)
@@ -20,4 +20,4 @@ public static class WithScan
         scheduler.AdvanceBy(TimeSpan.FromSeconds(1));
     }
 }
-// end
+// end-snippet
