@@ -206,6 +206,21 @@ public sealed class SimulatedHolderTests
     }
 
     [Fact]
+    public void Isolated_leader_does_not_renew_the_lock_of_its_own_process()
+    {
+        using var cluster = Start();
+        cluster.RunFor(Seconds(5));
+        var leader = cluster.Leader.Single();
+        var lost = cluster.Await(cluster.Invoke(leader, AcquireAsync)).HandleLostToken;
+        cluster.RunFor(Seconds(3));
+
+        cluster.Network.IsolateNode(leader);
+        cluster.Await(cluster.Invoke(cluster.Nodes.First(node => node != leader), AcquireAsync), 2 * Expiry);
+
+        Assert.True(lost.IsCancellationRequested);
+    }
+
+    [Fact]
     public void Revoked_holder_notices_it_and_the_next_starts_when_the_lease_has_expired()
     {
         using var cluster = Start();

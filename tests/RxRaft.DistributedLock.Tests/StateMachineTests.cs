@@ -231,6 +231,16 @@ public sealed class StateMachineTests
         Assert.Equal(7, Copy<LockCommand>(Machine.CommandSerializer, Acquire(1, "a") with { SeenToken = 7 }).SeenToken);
 
     [Fact]
+    public void Release_grants_nothing_during_the_pause_after_a_restore()
+    {
+        var restored = Machine.ApplyRestore(Apply(Opened, Acquire(1, "a"), Acquire(2, "a")), isClone: false, default);
+
+        var released = Apply(restored, new LockCommand.Release(new(Guid.Empty, 1)));
+
+        Assert.Equal(0, Assert.Single(released.Requests.Values).Token);
+    }
+
+    [Fact]
     public void Command_of_an_unknown_kind_is_not_read() =>
         Assert.Throws<FormatException>(() => Machine.CommandSerializer.Deserialize(new byte[] { 7 << 3, 1 }));
 

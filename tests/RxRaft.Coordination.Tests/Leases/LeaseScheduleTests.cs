@@ -198,6 +198,16 @@ public sealed class LeaseScheduleTests
         Assert.Equal([4], GetLost(Assert.Single(run.When(new Opened(3)))));
     }
 
+    [Fact]
+    public void Renewal_that_fails_does_not_postpone_the_next_one()
+    {
+        run.WaitUntil(6_300);
+
+        run.Given(new RenewalFailed(Lease: 1));
+
+        Assert.IsType<LeaseEffect.Renew>(Assert.Single(run.WaitUntil(6_400)).Effect);
+    }
+
     /// <remarks>The cluster cannot notice it: the renewal shows only the newest token, which is a valid one.</remarks>
     [Fact]
     public void Holder_from_a_lost_history_loses_its_lease_although_it_has_got_a_new_grant()

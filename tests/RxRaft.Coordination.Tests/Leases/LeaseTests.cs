@@ -238,6 +238,14 @@ public sealed class LeaseTests
     }
 
     [Fact]
+    public void Renewal_in_the_log_removes_the_deadline()
+    {
+        var silent = Apply(Opened, SetDeadline(Seconds(6)), index: 2);
+
+        Assert.False(Apply(silent, Renewal, index: 3).Entries[Id].HasDeadline);
+    }
+
+    [Fact]
     public void Invalid_option_is_refused_with_its_range()
     {
         Assert.Contains("1 s and 1 h", Assert.Throws<ArgumentException>(() => new LeaseOptions { Lifetime = Seconds(0.5) }).Message);

@@ -54,6 +54,17 @@ public sealed class SettingsListTests : IDisposable
     }
 
     [Fact]
+    public void Options_return_to_their_default_when_a_setting_is_removed()
+    {
+        cluster.Set("Limits:MaxPrice", "9");
+        Assert.Equal(9, Limits.MaxPrice);
+
+        cluster.Change(new SettingsChange().Remove("Limits:MaxPrice"));
+
+        Assert.Equal(50, Limits.MaxPrice);
+    }
+
+    [Fact]
     public void Removal_of_a_section_brings_the_file_back_and_leaves_keys_with_a_longer_name()
     {
         cluster.Change(new SettingsChange().SetList(Partners, "x").Set($"{Partners}Old", "kept"));

@@ -179,6 +179,17 @@ public sealed class LiveQueryTests : IDisposable
     }
 
     [Fact]
+    public void Observer_keeps_a_shared_result_when_the_other_one_leaves()
+    {
+        var values = Observe(balance, 1);
+        using (node.Observe(balance, 1).Subscribe()) Advance(10);
+
+        Propose(new Pay(1));
+
+        Assert.Equal([0, 1], values);
+    }
+
+    [Fact]
     public void Argument_without_observers_is_not_evaluated()
     {
         using (node.Observe(balance, 1).Subscribe()) Observe(balance, 2);

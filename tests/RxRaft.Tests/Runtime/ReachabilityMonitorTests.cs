@@ -23,6 +23,22 @@ public sealed class ReachabilityMonitorTests
     }
 
     [Fact]
+    public void Node_reports_when_it_misses_no_member_any_more()
+    {
+        var state = ThreeNodeCluster.StartWithLeader()[1].State;
+        var remaining = ClusterConfiguration.Of(1, 2);
+        var transport = new InMemoryNetwork(remaining).Connect(state.Self);
+        var (scheduler, inputs) = (new TestScheduler(), new List<Input>());
+        using var monitor = new ReachabilityMonitor(transport, () => state).Run(scheduler).Subscribe(inputs.Add);
+        scheduler.AdvanceTo(TimeSpan.FromSeconds(5).Ticks);
+
+        state = state with { Log = RaftLog.FromSnapshot(Snapshot.CreateInitial(remaining)) };
+        scheduler.AdvanceTo(TimeSpan.FromSeconds(6).Ticks);
+
+        Assert.Equal([new Input.ReachabilityChanged(NodeSet.Of(new NodeId(3))), new Input.ReachabilityChanged([])], inputs);
+    }
+
+    [Fact]
     public void Transport_whose_IsReachable_throws_halts_only_its_node()
     {
         var cluster = ThreeNodeCluster.StartWithLeader();

@@ -170,6 +170,17 @@ public sealed class JobAttemptTests : JobScenario
     }
 
     [Fact]
+    public void Each_run_has_a_higher_token_also_in_the_same_process()
+    {
+        AddReplicas("a");
+
+        Skip(hours: 3, seconds: 20);
+        Skip(hours: 24, seconds: 20);
+
+        Assert.True(Starts[1].Run.FencingToken > Starts[0].Run.FencingToken);
+    }
+
+    [Fact]
     public void Pause_of_all_voters_uses_up_no_attempt()
     {
         Work = (_, time, stop) => Task.Delay(TimeSpan.FromSeconds(20), time, stop);

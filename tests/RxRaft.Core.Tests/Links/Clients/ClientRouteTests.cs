@@ -157,6 +157,17 @@ public sealed class ClientRouteTests
     }
 
     [Fact]
+    public void Client_is_connecting_only_until_the_first_attempt_at_each_address_has_ended()
+    {
+        run.Given(Opened(1, leader: 1));
+        Assert.True(run.State.IsConnecting);
+
+        run.Given(Lost(2));
+
+        Assert.False(run.State.IsConnecting);
+    }
+
+    [Fact]
     public void Probes_end_when_the_node_serves_again()
     {
         GivenProbe();

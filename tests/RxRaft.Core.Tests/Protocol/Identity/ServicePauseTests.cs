@@ -28,6 +28,17 @@ public sealed class ServicePauseTests
         Assert.Equal((remaining, alarms), (leader.Configuration.Metadata.Pauses, leader.Alarms.Count));
     }
 
+    [Fact]
+    public void Restored_node_takes_no_command()
+    {
+        var leader = Restore(ClusterConfiguration.Of(1, 2, 3));
+
+        var step = leader.Process(new Input.Propose(Seq1(new Proposal(new Payload.Command(Samples.Request(1), 0, new byte[1])))));
+
+        step.Answer<RequestOutcome.NotLeader>();
+        Assert.Equal(leader.LastLog, step.State.LastLog);
+    }
+
     [Theory]
     [InlineData(ClusterPauses.Service, ClusterPauses.Outbox, true)]
     [InlineData(ClusterPauses.Outbox, ClusterPauses.Service, false)]

@@ -56,6 +56,15 @@ public sealed class UpgradesTests
         Assert.Equal(1, GetLevel(InFinalDryRun.WithMember(S3, info => info with { Parts = [MainUpTo(1)] }).TryUpgrade().State));
 
     [Fact]
+    public void Level_rises_although_commands_keep_arriving()
+    {
+        var leader = deployed;
+        for (var i = 0; i < EnoughHeartbeats; i++) leader = leader.Process(new Input.Propose(Command)).State.RunHeartbeats(1);
+
+        Assert.Equal(2, GetLevel(leader.TryUpgrade().State));
+    }
+
+    [Fact]
     public void Final_dry_run_that_hangs_delays_commands_only_once()
     {
         var late = InFinalDryRun.RunHeartbeats(100);

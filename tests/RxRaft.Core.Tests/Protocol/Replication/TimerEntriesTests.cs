@@ -64,6 +64,16 @@ public sealed class TimerEntriesTests
     }
 
     [Fact]
+    public void Timers_fire_while_a_follower_that_no_quorum_needs_is_short_of_space()
+    {
+        var healthy = Given.EstablishedLeader().RunHeartbeats(1);
+        var role = healthy.GetLeaderRole();
+        var leader = healthy with { Role = role with { FollowersShortOfSpace = role.FollowersShortOfSpace.Add(S3, Shortage.Disk) } };
+
+        Assert.Equal(leader.Log.LastIndex.Next, leader.Process(Due(leader, Commands)).State.Log.LastIndex);
+    }
+
+    [Fact]
     public void Timers_of_a_state_without_the_previous_batch_are_dropped()
     {
         var leader = Given.Leader();

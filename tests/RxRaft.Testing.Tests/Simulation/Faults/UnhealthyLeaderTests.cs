@@ -84,6 +84,16 @@ public sealed class UnhealthyLeaderTests : IDisposable
         Assert.Empty(winners);
     }
 
+    [Fact]
+    public void Follower_whose_write_hangs_raises_an_alarm()
+    {
+        Inject(S3, HealthProblem.HungDisk);
+
+        ProposeFor(S2, seconds: 15);
+
+        Assert.Contains(cluster[S3].Status.Alarms, alarm => alarm.Kind == AlarmKind.WritesStalled);
+    }
+
     [Theory]
     [InlineData(HealthProblem.LowDisk)]
     [InlineData(HealthProblem.StalledApply)]

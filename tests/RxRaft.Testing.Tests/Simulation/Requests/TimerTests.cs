@@ -276,6 +276,22 @@ public sealed class TimerTests : IDisposable
     }
 
     [Fact]
+    public void New_leader_fires_no_timer_that_an_entry_cancels_which_it_has_not_applied_yet()
+    {
+        Propose(new(Add: 1, After: Second));
+        cluster.RunFor(0.3 * Second);
+        foreach (var follower in cluster.Nodes.Where(node => node != Leader)) cluster.FreezeStateMachine(follower, 4 * Second);
+        Propose(new(Cancel: 2));        // a batch of its own, after which the state still has the timer
+        cluster.RunFor(0.2 * Second);
+        Propose(new(Cancel: 1));
+
+        cluster.Crash(Leader);
+        cluster.RunFor(8 * Second);
+
+        Assert.Equal((0, 0), (State.Fired.Count, State.IdleCommands));
+    }
+
+    [Fact]
     public void Deposed_leader_forwards_no_timer()
     {
         Propose(new(Add: 1, After: 2 * Second));

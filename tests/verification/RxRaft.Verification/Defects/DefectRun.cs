@@ -48,7 +48,8 @@ internal sealed class DefectRun(DefectsOptions options, string repository, Resul
         foreach (var project in defects.Select(defect => defect.Project).Distinct())
             compilers[project] = Compiler.ForProject(Path.GetFullPath(project, repository));
 
-        RunInParallel(defects.GroupBy(defect => defect.TestProject, defect => defect.Test), RequireSuccess);
+        var testsByProject = defects.GroupBy(defect => defect.TestProject, defect => defect.Test);
+        RunInParallel(testsByProject, tests => RequireSuccess(tests.Key, tests.Distinct(), PreparationTimeout));
         RunInParallel(defects, Plant);
     }
 
@@ -70,11 +71,11 @@ internal sealed class DefectRun(DefectsOptions options, string repository, Resul
             Task.Factory.StartNew(() => handle(item), stop, TaskCreationOptions.LongRunning, TaskScheduler.Default)))
         .GetAwaiter().GetResult();
 
-    private void RequireSuccess(IGrouping<string, string> tests)
+    private void RequireSuccess(string project, IEnumerable<string> tests, TimeSpan timeout)
     {
-        using var workspace = new Workspace(repository, tests.Key);
-        if (workspace.FindFailure(tests.Distinct(), PreparationTimeout).Case is string failure)
-            throw new IOException($"{tests.Key} fails without a defect: {failure}");
+        using var workspace = new Workspace(repository, project);
+        if (workspace.FindFailure(tests, timeout).Case is string failure)
+            throw new IOException($"{project} fails without a defect: {failure}");
     }
 
     private void Plant(Defect defect)
@@ -84,6 +85,8 @@ internal sealed class DefectRun(DefectsOptions options, string repository, Resul
         var error = compilers[defect.Project].CompileWith(GetPath(defect), defect.ApplyTo(content), workspace.Folder);
         var failure = error.IsSome ? None : workspace.FindFailure([defect.Test], TestTimeout);
 
+        // The test may just be slow.
+        if (failure.Case is Workspace.Timeout) RequireSuccess(defect.TestProject, [defect.Test], TestTimeout / 2);
         if (failure.IsNone) undetected.Enqueue(defect);
         if (options.Record) results.Set(new(defect.Number, failure.IsSome, commit, defect.ComputeFingerprint(content)));
         Console.WriteLine($"{defect}\n    {failure.IfNone($"NOT DETECTED: {error.IfNone($"{defect.Test} passes")}")}");

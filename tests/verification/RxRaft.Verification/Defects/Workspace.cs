@@ -9,6 +9,9 @@ namespace RxRaft.Verification;
 /// <remarks>Nothing else is compiled again: no defect changes what other projects compile against.</remarks>
 internal sealed class Workspace : IDisposable
 {
+    /// <summary>The failure of tests that have exceeded their time.</summary>
+    public const string Timeout = "the test does not end";
+
     private readonly string project, settings;
 
     public Workspace(string repository, string project)
@@ -31,12 +34,13 @@ internal sealed class Workspace : IDisposable
         var filter = string.Join('|', tests.Select(test => $"FullyQualifiedName~{test}"));
         var run = TimedProcess.RunDotnet(
             Folder, timeout, "test", $"{project}.dll", "--settings", settings, "--filter", filter, "--", "xUnit.StopOnFail=true");
+        if (run.Output.Contains("No test matches", StringComparison.Ordinal)) throw new IOException($"{project} has no test with {filter}");
         if (run.ExitCode == Some(0)) return None;
 
         // This is the line of xunit. That of the test platform can be missing, because a stop after a failure can crash the test host.
         var failed = Regex.Match(run.Output, @"^\[xUnit\.net [^\]]*\]\s+(?:[\w.]+[.+])?(\w+\.\w+).*\[FAIL\]", RegexOptions.Multiline);
         return failed.Success ? failed.Groups[1].Value
-            : run.ExitCode.IsNone ? "the test does not end"
+            : run.ExitCode.IsNone ? Timeout
             : $"the test process has crashed: {run.Output}";
     }
 
