@@ -51,9 +51,7 @@ internal sealed class SharedLoop : LocalScheduler, IEventLoop
     public Task Completion => Task.WhenAny(ended.Task, Loop.Completion);
 
     public override IDisposable Schedule<TState>(TState state, TimeSpan dueTime, Func<IScheduler, TState, IDisposable> action) =>
-        isDisposed
-            ? Disposable.Empty
-            : Loop.Schedule((Share: this, state, action), dueTime, static (_, work) => work.Share.Invoke(work.state, work.action));
+        isDisposed ? Disposable.Empty : Loop.Schedule(state, dueTime, (_, current) => Invoke(current, action));
 
     /// <summary>Runs an action of this user, unless the share has ended. Call it on the loop.</summary>
     public void Run(Action action) => Invoke(action, static (_, work) =>
