@@ -60,7 +60,14 @@ internal sealed class StateMeter<TState>(
     /// <param name="duration">How long it has taken to read it.</param>
     public void OnRestored(TState state, long newBytes, TimeSpan duration)
     {
-        lock (gate) restorePauseEnd = clock.Elapsed + RestorePause.After(duration);
+        lock (gate)
+        {
+            restorePauseEnd = clock.Elapsed + RestorePause.After(duration);
+
+            // No walk has seen this state. If it counted as empty until then, a full one would grow with each restart.
+            growthPerByte = 1;
+        }
+
         OnChanged(state, newBytes);
     }
 

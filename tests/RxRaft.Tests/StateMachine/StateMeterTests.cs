@@ -81,6 +81,17 @@ public sealed class StateMeterTests : IDisposable
         Assert.Equal(isMeasured, walked.Count > 0);
     }
 
+    [Theory]
+    [InlineData(900, false), InlineData(2_000, true)]
+    public void Commands_wait_for_the_first_walk_if_a_restored_state_may_be_above_the_limit(long maxSize, bool isOutrun)
+    {
+        meter.OnRestored(500, maxSize, TimeSpan.FromSeconds(3));
+        Assert.Equal(isOutrun, meter.IsOutrun);
+
+        scheduler.AdvanceBy(2 * TimeSpan.TicksPerSecond);
+        Assert.False(meter.IsOutrun);
+    }
+
     [Fact]
     public void Walk_that_fails_keeps_the_last_size()
     {
