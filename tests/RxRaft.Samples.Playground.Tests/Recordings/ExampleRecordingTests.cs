@@ -12,7 +12,8 @@ namespace RxRaft.Samples.Playground.Tests;
 /// </summary>
 public sealed class ExampleRecordingTests
 {
-    private static string ExamplePath => Path.Combine(SourceTree.Root, "samples", "RxRaft.Samples.Playground", "wwwroot", "example-journal.bin");
+    private static string ExamplePath =>
+        Path.Combine(SourceTree.Root, "samples", "RxRaft.Samples.Playground", "wwwroot", "example-journal.bin");
 
     internal static byte[] RecordExample()
     {

@@ -42,7 +42,8 @@ internal sealed record Compiler(string Folder, string Program, Seq<string> Argum
         var responseFile = Path.Combine(directory, "compiler.rsp");
         var others       = Arguments.Filter(argument => Path.GetFullPath(argument, Folder) != file);
         File.WriteAllText(replacement, text);
-        File.WriteAllLines(responseFile, [.. others, "/skipanalyzers+", "/warnaserror-", "/warn:0", $"\"{replacement}\"", $"/out:\"{library}\""]);
+        File.WriteAllLines(
+            responseFile, [.. others, "/skipanalyzers+", "/warnaserror-", "/warn:0", $"\"{replacement}\"", $"/out:\"{library}\""]);
 
         // With /shared, the compiler's server does the work. Its code is already optimized, and it has the references in memory.
         var result = TimedProcess.RunDotnet(Folder, Timeout, Program, "/shared", "/noconfig", $"@{responseFile}");
