@@ -3,21 +3,20 @@ using Aspire.Hosting.ApplicationModel;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
-using RxRaft;
-using RxRaft.Documentation;
 using RxRaft.Hosting;
+using RxRaft.TestSupport;
 
-namespace Examples;
+namespace RxRaft.Tests;
 
 /// <summary>The application model. The script .ci/aspire really runs one.</summary>
-public sealed class AspireExamples
+public sealed class RaftClusterResourceTests
 {
     private static readonly string[] Addresses = ["127.0.0.1:7001", "127.0.0.1:7002", "127.0.0.1:7003"];
 
     private readonly IDistributedApplicationBuilder builder = CreateBuilder();
     private readonly IResourceBuilder<RaftClusterResource> cluster;
 
-    public AspireExamples()
+    public RaftClusterResourceTests()
     {
         // begin-snippet: hosting-three-nodes-with-aspire
         var bank = builder.AddRaftCluster<Projects.Bank>("bank");               // bank-1, bank-2 and bank-3
@@ -102,7 +101,7 @@ public sealed class AspireExamples
     {
         public class Bank : IProjectMetadata
         {
-            public string ProjectPath => Path.Combine(Page.Root, "src", "RxRaft.Templates", "service", "Service.1.csproj");
+            public string ProjectPath => Path.Combine(SourceTree.Root, "src", "RxRaft.Templates", "service", "Service.1.csproj");
         }
 
         public sealed class Shop : Bank;
