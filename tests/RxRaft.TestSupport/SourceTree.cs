@@ -11,6 +11,7 @@ public static class SourceTree
     public static string Root => field ??= FindRoot(new(AppContext.BaseDirectory));
 
     /// <summary>Writes a generated file again if the environment has <c>RXRAFT_ACCEPT=1</c>. Its test then reads it as usual.</summary>
+    /// <remarks>These files are also pages and lessons. Verify 31.12.5 would put <c>.verified</c> into their names.</remarks>
     public static void UpdateIfAccepted(string path, Func<byte[]> generate)
     {
         if (Environment.GetEnvironmentVariable("RXRAFT_ACCEPT") == "1") File.WriteAllBytes(path, generate());
