@@ -53,8 +53,12 @@ internal sealed class DefectRun(DefectsOptions options, string repository, Resul
         RunInParallel(defects, Plant);
     }
 
-    /// <remarks>Earlier results change tracked files too, so only code makes the commit dirty.</remarks>
-    private string FindCommit() => RunGit("describe", "--always") + (RunGit("status", "--porcelain", "*.cs") is "" ? "" : "-dirty");
+    /// <remarks>As in <c>.ci/nightly</c>, the files with earlier results do not make the commit dirty.</remarks>
+    private string FindCommit()
+    {
+        var changes = RunGit("status", "--porcelain", "--", ":!*/verification.md", ":!*/results.tsv");
+        return RunGit("describe", "--always") + (changes is "" ? "" : "-dirty");
+    }
 
     private string RunGit(params string[] arguments) =>
         Programs.Create("git", arguments).WithWorkingDirectory(repository).RunAsync().GetAwaiter().GetResult();
@@ -74,8 +78,8 @@ internal sealed class DefectRun(DefectsOptions options, string repository, Resul
     private void RequireSuccess(string project, IEnumerable<string> tests, TimeSpan timeout)
     {
         using var workspace = new Workspace(repository, project);
-        if (workspace.FindFailure(tests, timeout).Case is string failure)
-            throw new IOException($"{project} fails without a defect: {failure}");
+        if (workspace.FindFailure(tests, timeout).Case is TestFailure failure)
+            throw new IOException($"{project} fails without a defect: {failure.Description}");
     }
 
     private void Plant(Defect defect)
@@ -85,10 +89,11 @@ internal sealed class DefectRun(DefectsOptions options, string repository, Resul
         var error = compilers[defect.Project].CompileWith(GetPath(defect), defect.ApplyTo(content), workspace.Folder);
         var failure = error.IsSome ? None : workspace.FindFailure([defect.Test], TestTimeout);
 
-        // The test may just be slow.
-        if (failure.Case is Workspace.Timeout) RequireSuccess(defect.TestProject, [defect.Test], TestTimeout / 2);
+        // The test may hang or crash without the defect, too.
+        if (failure.Case is TestFailure { IsReported: false }) RequireSuccess(defect.TestProject, [defect.Test], TestTimeout / 2);
         if (failure.IsNone) undetected.Enqueue(defect);
         if (options.Record) results.Set(new(defect.Number, failure.IsSome, commit, defect.ComputeFingerprint(content)));
-        Console.WriteLine($"{defect}\n    {failure.IfNone($"NOT DETECTED: {error.IfNone($"{defect.Test} passes")}")}");
+        var outcome = failure.Match(found => found.Description, () => $"NOT DETECTED: {error.IfNone($"{defect.Test} passes")}");
+        Console.WriteLine($"{defect}\n    {outcome}");
     }
 }

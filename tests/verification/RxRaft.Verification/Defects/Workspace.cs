@@ -9,9 +9,6 @@ namespace RxRaft.Verification;
 /// <remarks>Nothing else is compiled again: no defect changes what other projects compile against.</remarks>
 internal sealed class Workspace : IDisposable
 {
-    /// <summary>The failure of tests that have exceeded their time.</summary>
-    public const string Timeout = "the test does not end";
-
     private readonly string project, settings;
 
     public Workspace(string repository, string project)
@@ -28,8 +25,8 @@ internal sealed class Workspace : IDisposable
     public string Folder { get; }
 
     /// <summary>Runs the tests whose names contain one of these texts, until the first one fails.</summary>
-    /// <returns>The name of that test, or how the run has ended; none if all have passed.</returns>
-    public Option<string> FindFailure(IEnumerable<string> tests, TimeSpan timeout)
+    /// <returns>None if all have passed.</returns>
+    public Option<TestFailure> FindFailure(IEnumerable<string> tests, TimeSpan timeout)
     {
         var filter = string.Join('|', tests.Select(test => $"FullyQualifiedName~{test}"));
         var run = TimedProcess.RunDotnet(
@@ -39,9 +36,10 @@ internal sealed class Workspace : IDisposable
 
         // This is the line of xunit. That of the test platform can be missing, because a stop after a failure can crash the test host.
         var failed = Regex.Match(run.Output, @"^\[xUnit\.net [^\]]*\]\s+(?:[\w.]+[.+])?(\w+\.\w+).*\[FAIL\]", RegexOptions.Multiline);
-        return failed.Success ? failed.Groups[1].Value
-            : run.ExitCode.IsNone ? Timeout
-            : $"the test process has crashed: {run.Output}";
+        if (failed.Success) return new TestFailure(failed.Groups[1].Value, IsReported: true);
+
+        var ending = run.ExitCode.IsNone ? "the test does not end" : $"the test process has crashed: {run.Output}";
+        return new TestFailure(ending, IsReported: false);
     }
 
     public void Dispose() => Directory.Delete(Folder, recursive: true);
@@ -56,3 +54,7 @@ internal sealed class Workspace : IDisposable
         }
     }
 }
+
+/// <param name="Description">The name of the test that has failed, or how the run has ended.</param>
+/// <param name="IsReported">Whether xunit has reported it. If not, the run has crashed or exceeded its time.</param>
+internal sealed record TestFailure(string Description, bool IsReported);
