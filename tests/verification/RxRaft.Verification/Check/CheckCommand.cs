@@ -21,12 +21,12 @@ internal static class CheckCommand
     {
         var result = ModelChecker.Run(options);
         var components = result.ComponentCounts;
-        output.WriteLine(result);
         output.WriteLine(string.Create(CultureInfo.InvariantCulture,
             $"{result.Transitions:N0} transitions; {components.Nodes:N0} states of single nodes, {components.Messages:N0} messages, "
             + $"{components.Steps:N0} steps of single nodes; {result.SymmetryCount} symmetries; "
             + $"liveness checked in {result.LivenessCheckedStates:N0} states; "
             + $"probability that a state was missed: at most {result.CollisionProbability:E1}"));
+        output.WriteLine(result);
         if (result.Counterexample.Case is not Counterexample violation) return ExitCode.Success;
 
         output.WriteLine();
