@@ -28,6 +28,9 @@ internal abstract record LeaseInput
 
     public sealed record RenewalFailed(long Lease) : LeaseInput;
 
+    /// <summary>A renewal in the log was answered, or has failed.</summary>
+    public sealed record ProposalEnded(long Lease, long Proposal) : LeaseInput;
+
     /// <summary>The cluster has refused the lease, or has not opened it.</summary>
     public sealed record Ended(long Lease, string Reason) : LeaseInput;
 
@@ -52,7 +55,8 @@ internal abstract record LeaseEffect
     public sealed record Renew(long Lease, long KnownToken, Arr<long> Released, long SeenToken) : LeaseEffect;
 
     /// <summary>Proposes the renewal as a command, and retries it through elections.</summary>
-    public sealed record RenewInLog(Renew Renewal) : LeaseEffect;
+    /// <param name="Proposal">Numbers the proposals of one lease.</param>
+    public sealed record RenewInLog(Renew Renewal, long Proposal) : LeaseEffect;
 
     public sealed record Lose(Seq<long> Claims, string Reason) : LeaseEffect;
 

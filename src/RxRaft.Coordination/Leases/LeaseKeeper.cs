@@ -53,7 +53,7 @@ public sealed class LeaseKeeper : IDisposable
     /// <summary>Whether a caller may block its thread until the cluster answers. False in virtual time, which has only one.</summary>
     public bool CanBlock => time.HasThreads;
 
-    /// <summary>Calls <see cref="WorkTracker.Hold"/> for a resource; null without a host.</summary>
+    /// <summary>Calls <see cref="WorkTracker.Hold"/> for a resource; null outside a simulation.</summary>
     internal Func<string, IDisposable?>? Track { get; init; }
 
     internal LeaseSchedule Schedule => runner.State;
@@ -150,7 +150,8 @@ public sealed class LeaseKeeper : IDisposable
         LeaseEffect.Attach(var claim, var lease) => Attach(claim, lease),
         LeaseEffect.Hold(var claim, var token) => Effects<LeaseInput>.Run(() => Hold(claim, token)),
         LeaseEffect.Renew renewal => Renew(renewal, connection.RenewInMemory),
-        LeaseEffect.RenewInLog(var renewal) => Renew(renewal, connection.Propose),
+        LeaseEffect.RenewInLog(var renewal, var proposal) =>
+            Renew(renewal, connection.Propose).Concat(Observable.Return(new LeaseInput.ProposalEnded(renewal.Lease, proposal))),
         LeaseEffect.Lose(var claims, var reason) => Lose(claims, reason),
         LeaseEffect.Close(var lease) => connection.Propose(new LeaseCommand.Close(new(Holder, lease)), CancellationToken.None)
             .SelectMany(Effects<LeaseInput>.None)

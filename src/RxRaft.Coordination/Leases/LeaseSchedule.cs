@@ -56,10 +56,10 @@ internal sealed record LeaseSchedule(TimeSpan Duration, TimeSpan Interval) : IRe
             lease.IsOpen ? new Next(Set(lease.Add(claim)), new LeaseEffect.Attach(claim, lease.Number)) : Set(lease.Add(claim)),
 
         ({ } lease, LeaseInput.Opened opened) when opened.Lease == lease.Number => Open(lease with { IsOpen = true }, now),
-        ({ } lease, LeaseInput.Renewed(var number, var sent, var result)) when number == lease.Number =>
-            Renew(lease.AllowProposal(), sent, result, now),
+        ({ } lease, LeaseInput.Renewed(var number, var sent, var result)) when number == lease.Number => Renew(lease, sent, result, now),
         ({ } lease, LeaseInput.NeedsLog(var renewal)) when renewal.Lease == lease.Number => RenewInLog(lease, renewal, now),
-        ({ } lease, LeaseInput.RenewalFailed failed) when failed.Lease == lease.Number => Set(RenewSoon(lease.AllowProposal(), now)),
+        ({ } lease, LeaseInput.RenewalFailed failed) when failed.Lease == lease.Number => Set(RenewSoon(lease, now)),
+        ({ } lease, LeaseInput.ProposalEnded(var number, var proposal)) when number == lease.Number => Set(lease.EndProposal(proposal)),
         ({ } lease, LeaseInput.Ended(var number, var reason)) when number == lease.Number => End(lease, reason),
 
         ({ } lease, LeaseInput.Wanted(var claim, var token)) => Want(lease, claim, token, now),
@@ -138,8 +138,8 @@ internal sealed record LeaseSchedule(TimeSpan Duration, TimeSpan Interval) : IRe
     {
         if (now < lease.NextProposal) return this;
 
-        var waiting = lease with { NextProposal = now + Duration / UnansweredProposalsPerDuration };
-        return new(Set(waiting), new LeaseEffect.RenewInLog(renewal));
+        var waiting = lease with { LastProposal = lease.LastProposal + 1, NextProposal = now + Duration / UnansweredProposalsPerDuration };
+        return new(Set(waiting), new LeaseEffect.RenewInLog(renewal, waiting.LastProposal));
     }
 
     /// <summary>Takes in a claim that the cluster has attached to the lease, or has changed.</summary>
@@ -184,12 +184,16 @@ internal sealed record LocalLease(long Number, MonotonicTime ValidUntil, Monoton
     /// <summary>Without claims, the lease is closed after this time.</summary>
     public MonotonicTime IdleAt { get; init; }
 
+    /// <summary>The number of the last renewal that went to the log.</summary>
+    public long LastProposal { get; init; }
+
     /// <summary>Before this time, no further renewal goes to the log, because the last one is unanswered.</summary>
     public MonotonicTime NextProposal { get; init; }
 
     public bool IsOverdue(MonotonicTime now) => IsOpen && ValidUntil <= now;
 
-    public LocalLease AllowProposal() => this with { NextProposal = MonotonicTime.Zero };
+    /// <remarks>The end of an earlier proposal changes nothing, because the last one still waits in the log.</remarks>
+    public LocalLease EndProposal(long proposal) => proposal == LastProposal ? this with { NextProposal = MonotonicTime.Zero } : this;
 
     public LocalLease Add(long claim) => this with { Claims = Claims.Add(claim, null) };
 

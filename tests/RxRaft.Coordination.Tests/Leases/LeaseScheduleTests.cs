@@ -29,13 +29,13 @@ public sealed class LeaseScheduleTests
     public void Unanswered_renewal_in_the_log_gets_a_successor_only_after_a_third_of_the_lease()
     {
         var renewal = WaitForRenewal();
-        Assert.Equal([new LeaseEffect.RenewInLog(renewal)], run.When(new NeedsLog(renewal)));
+        Assert.Equal([new LeaseEffect.RenewInLog(renewal, Proposal: 1)], run.When(new NeedsLog(renewal)));
 
         run.WaitUntil(run.Now + 2_900);
         Assert.Empty(run.When(new NeedsLog(renewal)));
 
         run.WaitUntil(run.Now + 100);
-        Assert.Equal([new LeaseEffect.RenewInLog(renewal)], run.When(new NeedsLog(renewal)));
+        Assert.Equal([new LeaseEffect.RenewInLog(renewal, Proposal: 2)], run.When(new NeedsLog(renewal)));
     }
 
     [Theory]
@@ -44,9 +44,25 @@ public sealed class LeaseScheduleTests
     public void Renewal_may_use_the_log_at_once_when_the_last_one_has_ended(bool hasFailed)
     {
         var renewal = WaitForRenewal();
-        run.Given(new NeedsLog(renewal), hasFailed ? new RenewalFailed(Lease: 1) : Reply(run.Now));
+        run.Given(new NeedsLog(renewal), hasFailed ? new RenewalFailed(Lease: 1) : Reply(run.Now), new ProposalEnded(1, Proposal: 1));
 
-        Assert.Equal([new LeaseEffect.RenewInLog(renewal)], run.When(new NeedsLog(renewal)));
+        Assert.Equal([new LeaseEffect.RenewInLog(renewal, Proposal: 2)], run.When(new NeedsLog(renewal)));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void End_of_an_earlier_renewal_does_not_let_the_next_one_use_the_log(bool hasFailed)
+    {
+        var renewal = WaitForRenewal();
+        var sent = run.Now;
+        run.Given(new NeedsLog(renewal));
+        run.WaitUntil(sent + 3_000);
+        Assert.Equal([new LeaseEffect.RenewInLog(renewal, Proposal: 2)], run.When(new NeedsLog(renewal)));
+
+        run.Given(hasFailed ? new RenewalFailed(Lease: 1) : Reply(sent), new ProposalEnded(1, Proposal: 1));
+
+        Assert.Empty(run.When(new NeedsLog(renewal)));
     }
 
     [Fact]
