@@ -30,7 +30,7 @@ internal sealed class StateMeter<TState>(
     private double growthPerByte;
     private volatile bool isOutrun;
     private TimeSpan lastEnd = -MinLongPause, lastDuration, restorePauseEnd, plannedStart = TimeSpan.MaxValue;
-    private bool hasChanged, isRunning;
+    private bool hasChanged, isRunning, hasUnmeasuredRestore;
 
     /// <summary>
     /// Whether the state would be well above the limit by now, if it has grown as it did before the last walk. That is no proof, so
@@ -65,10 +65,10 @@ internal sealed class StateMeter<TState>(
             restorePauseEnd = clock.Elapsed + RestorePause.After(duration);
 
             // No walk has seen this state. If it counted as empty until then, a full one would grow with each restart.
+            hasUnmeasuredRestore = true;
             growthPerByte = 1;
+            OnChanged(state, newBytes);
         }
-
-        OnChanged(state, newBytes);
     }
 
     /// <summary>Starts no more walks.</summary>
@@ -111,6 +111,7 @@ internal sealed class StateMeter<TState>(
 
             (state, latest, maxGrowthOfWalk) = (latest!, default, maxGrowth);
             (isRunning, hasChanged, maxGrowth, plannedStart) = (true, false, 0, TimeSpan.MaxValue);
+            hasUnmeasuredRestore = false;
         }
 
         var start = clock.Elapsed;
@@ -120,7 +121,9 @@ internal sealed class StateMeter<TState>(
         lock (gate)
         {
             lastGrowth = measured.Whole - size.Whole;
-            growthPerByte = Math.Clamp((double)lastGrowth / Math.Max(1, maxGrowthOfWalk), 0, 1);
+
+            // A walk says nothing about a state that was restored while it ran.
+            if (!hasUnmeasuredRestore) growthPerByte = Math.Clamp((double)lastGrowth / Math.Max(1, maxGrowthOfWalk), 0, 1);
             (size, lastEnd, lastDuration, isRunning, maxGrowthOfWalk) = (measured, end, end - start, false, 0);
             PredictSize();
             PlanWalk();

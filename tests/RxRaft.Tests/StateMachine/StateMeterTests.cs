@@ -10,6 +10,7 @@ public sealed class StateMeterTests : IDisposable
     private readonly List<long> walked = [];
     private readonly StateMemory memory = new(maxBytes: 1_000, long.MaxValue, report: _ => { });
     private readonly StateMeter<long> meter;
+    private Action<long> duringWalk = _ => { };
 
     public StateMeterTests() => meter = new("", Walk, memory, scheduler, scheduler);
 
@@ -93,6 +94,22 @@ public sealed class StateMeterTests : IDisposable
     }
 
     [Fact]
+    public void Commands_wait_for_the_walk_of_a_state_that_was_restored_during_an_earlier_walk()
+    {
+        List<bool> wasOutrun = [];
+        duringWalk = state =>
+        {
+            wasOutrun.Add(meter.IsOutrun);
+            if (state == 100) meter.OnRestored(500, newBytes: 2_000, TimeSpan.FromSeconds(3));
+        };
+
+        Change(to: 100, allocated: 1_000_000, thenSeconds: 10);
+
+        Assert.Equal([false, true], wasOutrun);
+        Assert.False(meter.IsOutrun);
+    }
+
+    [Fact]
     public void Walk_that_fails_keeps_the_last_size()
     {
         Change(to: 100, allocated: 100, thenSeconds: 200);
@@ -116,6 +133,7 @@ public sealed class StateMeterTests : IDisposable
     private CopySize Walk(long state)
     {
         walked.Add(state);
+        duringWalk(state);
         scheduler.Sleep(TimeSpan.TicksPerSecond);
         return state >= 0 ? CopySize.Of(state) : throw new InvalidOperationException();
     }
