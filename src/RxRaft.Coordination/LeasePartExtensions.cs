@@ -103,7 +103,9 @@ public static class LeasePartExtensions
         private LeaseKeeper CreateKeeper(LeaseConnection connection, Guid holder, RaftProcess process, LeaseOptions leases) =>
             new(connection, holder, process.Name, leases, machine.RenewalsPerLifetime, process.LeaseScheduler)
             {
-                Track = resource => process.Work.Hold(new(part.Name, resource) { LeaseLifetime = leases.Lifetime }),
+                Track = process.Work == WorkTracker.None
+                    ? null
+                    : resource => process.Work.Hold(new(part.Name, resource) { LeaseLifetime = leases.Lifetime }),
             };
     }
 }

@@ -31,7 +31,7 @@ public sealed class RaftPartBuilder<TState, TCommand, TResult>
         services.AddSingleton(new HandledOutbox(part, typeof(Outbox<TItem>), state => pending((TState)state!)));
         services.TryAddScoped<THandler>();
         services.AddSingleton<OutboxFactory>((node, reports, host) => new OutboxRunner<TState, TCommand, TResult, TItem>(
-            (RaftNode<TState, TCommand, TResult>)node.FindPart(part)!, pending, done, host.HandleAsync<TItem, THandler>,
+            (RaftNode<TState, TCommand, TResult>)node.FindPart(part)!, pending, done, host.BindHandler<TItem, THandler>(),
             options, reports, host.LogFailure));
         services.AddWorkContext().TryAddScoped<OutboxService>();
         services.AddHostedService(provider => new LeaderServiceHost<OutboxService>(

@@ -38,10 +38,13 @@ internal sealed class HostedOutboxes(
 
     public IEnumerable<OutboxMeasurement> Measure() => runners.Select(runner => runner.Measure()).OfType<OutboxMeasurement>();
 
-    public Task HandleAsync<TItem, THandler>(OutboxItem<TItem> item, long fencingToken, CancellationToken cancellationToken)
-        where THandler : IOutboxHandler<TItem> => process.Work.RunAsync(
-        new($"outbox:{typeof(THandler).Name}") { LeaseLifetime = TimeSpan.Zero },
-        () => scopes.RunAsync<THandler>(handler => handler.HandleAsync(item, fencingToken, cancellationToken)));
+    /// <summary>Returns the function that gives each item to a handler in a scope of its own.</summary>
+    public Func<OutboxItem<TItem>, long, CancellationToken, Task> BindHandler<TItem, THandler>() where THandler : IOutboxHandler<TItem>
+    {
+        var work = new WorkId($"outbox:{typeof(THandler).Name}") { LeaseLifetime = TimeSpan.Zero };
+        return (item, fencingToken, cancellationToken) => process.Work.RunAsync(
+            work, () => scopes.RunAsync<THandler>(handler => handler.HandleAsync(item, fencingToken, cancellationToken)));
+    }
 
     /// <remarks>When a receiver is down, a whole backlog fails at once.</remarks>
     public void LogFailure(string key, int attempt, Exception failure)
