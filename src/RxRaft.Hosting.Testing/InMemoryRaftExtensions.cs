@@ -45,12 +45,6 @@ public static class InMemoryRaftExtensions
         var transport = node.GetService<TcpTransport>()
             ?? throw new InvalidOperationException("These services have no node: pass those of the application that calls AddRaft");
         var cluster = node.GetRequiredService<IOptions<RaftOptions>>().Value.Cluster;
-        return services.PostConfigureAll<RaftClientOptions>(options =>
-        {
-            options.Cluster = cluster;
-            options.Addresses = [$"{transport.LocalEndPoint}"];
-            options.Tls = null;
-            options.UsesLocalVoter = false;
-        });
+        return services.PostConfigureAll<RaftClientOptions>(options => options.Redirect(cluster, $"{transport.LocalEndPoint}"));
     }
 }

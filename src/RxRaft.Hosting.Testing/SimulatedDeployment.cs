@@ -13,11 +13,8 @@ internal sealed record SimulatedDeployment(string Name, IReadOnlyList<NodeId> No
 
     public void ReplaceInClient(RaftClientOptions options)
     {
-        options.Cluster = ClientNetwork.ClusterName;
-        options.Addresses = [.. Nodes.Select(ClientNetwork.GetAddress)];
-        options.Tls = null;
+        options.Redirect(ClientNetwork.ClusterName, Nodes.Select(ClientNetwork.GetAddress));
         options.AllowPlaintext = true;
-        options.UsesLocalVoter = false;
     }
 
     public void ReplaceInNode(RaftOptions options)

@@ -103,7 +103,7 @@ internal static class ClientRegistration
             if (name != optionsName) return ValidateOptionsResult.Skip;
 
             // A local voter has no name or address yet, but the other options must be right.
-            var used = LocalVoter.FindReason(options, host) is null ? options : LocalVoter.Redirect(options, "local", "127.0.0.1:1");
+            var used = LocalVoter.FindReason(options, host) is null ? options : options.Copy().Redirect("local", "127.0.0.1:1");
             return used.Resolve().Match(_ => ValidateOptionsResult.Success, problems => ValidateOptionsResult.Fail(problems.Map(Describe)));
         }
 

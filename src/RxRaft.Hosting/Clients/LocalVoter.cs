@@ -20,10 +20,6 @@ internal static class LocalVoter
         : options.Addresses is not { Count: > 0 } && host?.IsDevelopment() == true
             ? "The Raft client has no Addresses, and the environment is Development"
         : null;
-
-    /// <summary>Replaces all options that describe the cluster.</summary>
-    public static RaftClientOptions Redirect(RaftClientOptions options, string cluster, string address) =>
-        options with { Cluster = cluster, Addresses = [address], Tls = null };
 }
 
 /// <summary>A cluster of one node in memory, for one client in the same process. The client reaches it over loopback.</summary>
@@ -52,7 +48,7 @@ internal sealed class LocalVoter<TState, TCommand, TResult>(LocalVoter.Setup set
         var host = services.GetRequiredService<RaftHost>();
         host.Start();
         var address = services.GetRequiredService<TcpTransport>().LocalEndPoint;
-        return LocalVoter.Redirect(client, cluster, $"{address}") with { OnQuery = query => Offer(host.Node, query) };
+        return client.Copy().Redirect(cluster, $"{address}") with { OnQuery = query => Offer(host.Node, query) };
 
         void Configure(RaftOptions options)
         {

@@ -82,6 +82,16 @@ public sealed record RaftClientOptions
 
     internal RaftClientOptions Copy() => this with { Addresses = [.. Addresses ?? []] };
 
+    /// <summary>Replaces all options that describe the cluster, for one that runs in this process.</summary>
+    internal RaftClientOptions Redirect(string cluster, params IEnumerable<string> addresses)
+    {
+        Cluster = cluster;
+        Addresses = [.. addresses];
+        Tls = null;
+        UsesLocalVoter = false;
+        return this;
+    }
+
     /// <summary>Returns a sentence for each option that is wrong.</summary>
     internal IEnumerable<string> FindProblems()
     {
