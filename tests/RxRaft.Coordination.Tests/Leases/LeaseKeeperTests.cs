@@ -70,6 +70,20 @@ public sealed class LeaseKeeperTests : ReactiveTest, IDisposable
         Assert.Equal(1_100 + 4_700, Assert.Single(calls).Time);
     }
 
+    /// <remarks>The slow log answers the first proposal at 3,600 ms, while the second one waits.</remarks>
+    [Theory]
+    [InlineData(20, new long[] { 1_100, 2_100, 3_100, 4_100 })]
+    [InlineData(2_500, new long[] { 1_100, 3_100 })]
+    public void Only_the_answer_to_the_last_proposal_lets_the_next_renewal_use_the_log_early(int latency, long[] proposed)
+    {
+        Add();
+        (memory, log) = (Answer<LeaseResult?>(100, null), Answer(latency, LeaseResult.Done));
+
+        RunUntil(4_500);
+
+        Assert.Equal(proposed, GetStarts(log));
+    }
+
     [Fact]
     public void Failed_renewal_is_repeated_sooner()
     {
