@@ -73,14 +73,6 @@ internal sealed class WorkerFleet : VirtualCluster
             run.Time.CreateTimer(_ => run.End.TrySetException(new IOException()), state: null, TimeSpan.Zero, Timeout.InfiniteTimeSpan);
     }
 
-    public void InterruptCluster(double seconds)
-    {
-        foreach (var node in Cluster.Nodes) Cluster.Crash(node);
-        Advance(seconds);
-        foreach (var node in Cluster.Nodes) Cluster.Restart(node);
-        Advance(10);
-    }
-
     /// <summary>Revokes the first lease of a worker.</summary>
     public void Revoke(SimulatedClient worker)
     {

@@ -42,7 +42,7 @@ internal sealed class TestHandler(Func<OutboxItem<string>, Term, CancellationTok
 }
 
 /// <summary>Three simulated hosts with an outbox, whose handler is a function of the test.</summary>
-internal sealed class OutboxCluster : VirtualCluster
+internal sealed class OutboxCluster : VirtualCluster<Outbox<string>, PostCommand, int>
 {
     public OutboxCluster(
         Func<Delivery, Task>? deliver = null, Func<string, PostCommand>? done = null, Action<RaftOptions>? configure = null,
@@ -76,8 +76,6 @@ internal sealed class OutboxCluster : VirtualCluster
     public int DisposedCount { get; private set; }
 
     public IEnumerable<string> Texts => Deliveries.Select(delivery => delivery.Item.Value);
-
-    public RaftNode<Outbox<string>, PostCommand, int> LeaderNode => Cluster.GetNode<Outbox<string>, PostCommand, int>(Leader);
 
     public IEnumerable<string> Waiting => LeaderNode.ReadStale().State.Items.Select(item => item.Value);
 

@@ -33,7 +33,7 @@ public sealed class ReplacedClusterTests : IDisposable
     {
         foreach (var restored in new[] { Restore(seed: 1, isClone: false), Restore(seed: 2, isClone: false) })
         {
-            ReplaceCluster(restored);
+            test.ReplaceCluster(restored);
 
             Assert.Equal(6, Cluster.Await(test.Propose(client, 1)));
             Assert.Equal(HealthStatus.Healthy, CheckHealth().Status);
@@ -45,7 +45,7 @@ public sealed class ReplacedClusterTests : IDisposable
     [InlineData(true)]
     public void Client_follows_neither_a_new_cluster_nor_a_clone_and_asks_for_its_restart(bool isClone)
     {
-        ReplaceCluster(isClone ? Restore(seed: 1, isClone) : StorageBackup.Blank);
+        test.ReplaceCluster(isClone ? Restore(seed: 1, isClone) : StorageBackup.Blank);
 
         var failure = Assert.Throws<RaftRequestException>(() => Cluster.Await(test.Propose(client, 1)));
 
@@ -61,26 +61,13 @@ public sealed class ReplacedClusterTests : IDisposable
     {
         var subscription = test.Call<Task>(client, counter => isFeed ? counter.ObserveChanges().ToTask() : counter.States.ToTask());
 
-        ReplaceCluster(StorageBackup.Blank);
+        test.ReplaceCluster(StorageBackup.Blank);
 
         Assert.Contains("restart this process", subscription.Exception?.Message, StringComparison.Ordinal);
     }
 
-    private StorageBackup Restore(ulong seed, bool isClone)
-    {
-        var (old, random) = (Cluster.BackUpStorage(new(1)), new SeededRandom(seed));
-        var date = DateTimeOffset.UnixEpoch.AddMinutes(seed);
-        var state = NewCluster.Create(old.State.Log, old.State.CurrentTerm, new(1), date, isClone, random.NextUInt64);
-        return old with { State = state };
-    }
-
-    private void ReplaceCluster(StorageBackup first)
-    {
-        foreach (var node in Cluster.Nodes) Cluster.Crash(node);
-        Cluster.ReplaceCluster(new(1), first);
-        foreach (var node in Cluster.Nodes) Cluster.Restart(node);
-        test.Advance(10);
-    }
+    private StorageBackup Restore(ulong seed, bool isClone) =>
+        test.Restore(Cluster.BackUpStorage(new(1)), DateTimeOffset.UnixEpoch.AddMinutes(seed), isClone, seed);
 
     private HealthReport CheckHealth() =>
         Cluster.Await(Cluster.Invoke(client, services => services.GetRequiredService<HealthCheckService>().CheckHealthAsync()));

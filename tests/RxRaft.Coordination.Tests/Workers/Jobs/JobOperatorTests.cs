@@ -139,10 +139,7 @@ public sealed class JobOperatorTests : JobScenario
 
     private void Restore(StorageBackup backup, bool isClone)
     {
-        var state = NewCluster.Create(backup.State.Log, backup.State.CurrentTerm, new(1), Now, isClone, new SeededRandom(1).NextUInt64);
-        foreach (var node in Cluster.Nodes) Cluster.Crash(node);
-        Cluster.ReplaceCluster(new(1), backup with { State = state });
-        foreach (var node in Cluster.Nodes) Cluster.Restart(node);
-        Fleet.Advance(60);
+        Fleet.ReplaceCluster(Fleet.Restore(backup, Now, isClone));
+        Fleet.Advance(50);
     }
 }
