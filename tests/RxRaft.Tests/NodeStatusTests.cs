@@ -9,15 +9,15 @@ public sealed class NodeStatusTests
     [Fact]
     public void Status_of_a_leader_has_its_log_and_the_progress_of_its_followers()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
-        var (leader, connected, isolated) = (cluster.Leader, cluster.Followers[0], cluster.Followers[1]);
-        cluster.GetResult(leader.ProposeAsync("a"));
-        cluster.AdvanceBy(60);
+        var cluster = ListNodes.StartWithLeader();
+        var (leader, connected, isolated) = (cluster.LeaderNode, cluster.FollowerNodes[0], cluster.FollowerNodes[1]);
+        cluster.Await(leader.ProposeAsync("a"));
+        cluster.Advance(0.06);
         var before = leader.Status.LastIndex;
 
         cluster.Isolate(isolated);
-        cluster.GetResult(leader.ProposeAsync("b"));
-        cluster.AdvanceBy(60);
+        cluster.Await(leader.ProposeAsync("b"));
+        cluster.Advance(0.06);
 
         var last = before.Next;
         var expected = new NodeStatus
@@ -46,17 +46,17 @@ public sealed class NodeStatusTests
     [Fact]
     public void Status_of_a_follower_tells_received_entries_from_durable_ones()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
-        var follower = cluster.Follower;
-        cluster.GetResult(cluster.Leader.ProposeAsync("a"));
-        cluster.AdvanceBy(60);
+        var cluster = ListNodes.StartWithLeader();
+        var follower = cluster.FollowerNode;
+        cluster.Await(cluster.LeaderNode.ProposeAsync("a"));
+        cluster.Advance(0.06);
 
         cluster.HangStorage(follower);
-        cluster.GetResult(cluster.Leader.ProposeAsync("b"));
-        cluster.AdvanceBy(60);
+        cluster.Await(cluster.LeaderNode.ProposeAsync("b"));
+        cluster.Advance(0.06);
 
         var status = follower.Status;
-        Assert.Equal((NodeRole.Follower, Some(cluster.Leader.Id)), (status.Role, status.Leader));
+        Assert.Equal((NodeRole.Follower, Some(cluster.Leader)), (status.Role, status.Leader));
         Assert.Equal(status.LastIndex, status.DurableIndex.Next);
         Assert.Empty(status.MatchIndexes);
     }
@@ -64,20 +64,20 @@ public sealed class NodeStatusTests
     [Fact]
     public void Status_shows_a_snapshot_and_the_shorter_log()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader(settings => settings with { Snapshots = new() { TrailingEntries = 1 } });
-        cluster.GetResult(cluster.Leader.ProposeAsync("a"));
-        cluster.AdvanceBy(60);
+        var cluster = ListNodes.StartWithLeader(settings => settings with { Snapshots = new() { TrailingEntries = 1 } });
+        cluster.Await(cluster.LeaderNode.ProposeAsync("a"));
+        cluster.Advance(0.06);
 
-        cluster.GetResult(cluster.Leader.Operators.TryTakeSnapshot());
+        cluster.Await(cluster.LeaderNode.Operators.TryTakeSnapshot());
 
-        var status = cluster.Leader.Status;
+        var status = cluster.LeaderNode.Status;
         Assert.Equal((status.LastIndex, status.LastIndex), (status.SnapshotIndex, status.FirstIndex));
     }
 
     [Fact]
     public void Node_that_has_not_joined_a_cluster_has_an_empty_status()
     {
-        var node = ThreeNodeCluster.StartWithLeader().Join(4);
+        var node = ListNodes.StartWithLeader().Start(ListNodes.S4);
 
         Assert.Equal(new NodeStatus { Id = node.Id, Membership = ClusterConfiguration.Empty, FirstIndex = new(1) }, node.Status);
     }
@@ -85,17 +85,17 @@ public sealed class NodeStatusTests
     [Fact]
     public void Observers_get_the_current_status_and_every_change_but_no_heartbeats()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
+        var cluster = ListNodes.StartWithLeader();
         var statuses = new List<NodeStatus>();
-        cluster.AdvanceBy(200);
-        using var subscription = cluster.Leader.StatusChanges.Subscribe(statuses.Add);
+        cluster.Advance(0.2);
+        using var subscription = cluster.LeaderNode.StatusChanges.Subscribe(statuses.Add);
 
-        cluster.AdvanceBy(500);
-        Assert.Equal([cluster.Leader.Status], statuses);
+        cluster.Advance(0.5);
+        Assert.Equal([cluster.LeaderNode.Status], statuses);
 
-        cluster.GetResult(cluster.Leader.ProposeAsync("a"));
-        cluster.AdvanceBy(60);
-        Assert.Equal(cluster.Leader.Status, statuses[^1]);
+        cluster.Await(cluster.LeaderNode.ProposeAsync("a"));
+        cluster.Advance(0.06);
+        Assert.Equal(cluster.LeaderNode.Status, statuses[^1]);
         Assert.Contains(statuses, status => status.CommitIndex < status.LastIndex);
     }
 

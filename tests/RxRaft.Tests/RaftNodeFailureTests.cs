@@ -14,9 +14,9 @@ public sealed class RaftNodeFailureTests
     public void Lack_of_memory_is_no_result_and_the_alarm_names_the_entry()
     {
         const string command = ListStateMachine.InapplicableCommand;
-        var cluster = ThreeNodeCluster.StartWithLeader();
-        cluster.GetResult(cluster.Leader.ProposeAsync("a"));
-        var leader = cluster.Leader;
+        var cluster = ListNodes.StartWithLeader();
+        cluster.Await(cluster.LeaderNode.ProposeAsync("a"));
+        var leader = cluster.LeaderNode;
         var index = leader.State.Log.LastIndex.Next;
 
         var proposal = leader.ProposeAsync(command);
@@ -25,7 +25,7 @@ public sealed class RaftNodeFailureTests
             $"{leader.Id} has stopped applying, but still votes and replicates: it cannot apply the entry at {index}. "
             + $"Remove the cause and restart it. InsufficientMemoryException: {command} (command: {command})",
             WaitForAlarm(cluster, leader));
-        Assert.Equal(RequestFailure.Unknown, cluster.GetException<RaftRequestException>(proposal).Failure);
+        Assert.Equal(RequestFailure.Unknown, cluster.AwaitFailure<RaftRequestException>(proposal).Failure);
         Assert.False(leader.Completion.IsCompleted);
     }
 
@@ -34,75 +34,75 @@ public sealed class RaftNodeFailureTests
     [InlineData(ListStateMachine.UndeserializableCommand)]
     public void Command_that_cannot_be_serialized_fails_its_proposal_but_halts_no_node(string command)
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
-        cluster.GetResult(cluster.Leader.ProposeAsync("a"));
-        var last = cluster.Leader.State.LastLog;
+        var cluster = ListNodes.StartWithLeader();
+        cluster.Await(cluster.LeaderNode.ProposeAsync("a"));
+        var last = cluster.LeaderNode.State.LastLog;
 
-        Assert.Equal(command, cluster.GetException<ArgumentException>(cluster.Leader.ProposeAsync(command)).InnerException!.Message);
-        Assert.Equal(command, cluster.GetException<ArgumentException>(cluster.Leader.TryProposeAsync(command)).InnerException!.Message);
+        Assert.Equal(command, cluster.AwaitFailure<ArgumentException>(cluster.LeaderNode.ProposeAsync(command)).InnerException!.Message);
+        Assert.Equal(command, cluster.AwaitFailure<ArgumentException>(cluster.LeaderNode.TryProposeAsync(command)).InnerException!.Message);
 
-        Assert.Equal(last, cluster.Leader.State.LastLog);
-        Assert.Equal(2, cluster.GetResult(cluster.Leader.ProposeAsync("b")));
+        Assert.Equal(last, cluster.LeaderNode.State.LastLog);
+        Assert.Equal(2, cluster.Await(cluster.LeaderNode.ProposeAsync("b")));
     }
 
     [Fact]
     public void Command_before_the_failing_one_returns_its_result_and_both_stay_in_the_log()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
-        cluster.GetResult(cluster.Leader.ProposeAsync("a"));
-        var leader = cluster.Leader;
+        var cluster = ListNodes.StartWithLeader();
+        cluster.Await(cluster.LeaderNode.ProposeAsync("a"));
+        var leader = cluster.LeaderNode;
 
         var proposal = leader.ProposeAsync("b");
         _ = leader.ProposeAsync(ListStateMachine.InapplicableCommand);
 
-        Assert.Equal(2, cluster.GetResult(proposal));
+        Assert.Equal(2, cluster.Await(proposal));
         WaitForAlarm(cluster, leader);
-        Assert.Equal(["a", "b", ListStateMachine.InapplicableCommand], ThreeNodeCluster.GetLoggedCommands(cluster.GetStorage(leader.Id)));
+        Assert.Equal(["a", "b", ListStateMachine.InapplicableCommand], cluster.GetLoggedCommands(leader.Id));
     }
 
     [Fact]
     public void Restart_with_more_memory_applies_the_command()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
-        _ = cluster.Leader.ProposeAsync(ListStateMachine.InapplicableCommand);
-        cluster.RunUntil(() => cluster.Nodes.ForAll(node => node.State.HasAlarm(AlarmKind.ApplyStopped)), "all nodes have stopped");
+        var cluster = ListNodes.StartWithLeader();
+        _ = cluster.LeaderNode.ProposeAsync(ListStateMachine.InapplicableCommand);
+        cluster.RunUntil(() => cluster.RunningNodes.All(node => node.State.HasAlarm(AlarmKind.ApplyStopped)), "all nodes have stopped");
 
-        foreach (var node in cluster.Nodes)
+        foreach (var node in cluster.RunningNodes)
         {
             node.StopImmediately();
             cluster.Start(node.Id, new ListStateMachine { AppliesAllCommands = true });
         }
 
-        cluster.RunUntil(() => cluster.Nodes.ForAll(node =>
-            ThreeNodeCluster.GetAppliedCommands(node) is [ListStateMachine.InapplicableCommand]), "all nodes have applied the command");
-        Assert.Equal(2, cluster.GetResult(cluster[1].ProposeAsync("b")));
+        cluster.RunUntil(() => cluster.RunningNodes.All(node =>
+            node.AppliedCommands is [ListStateMachine.InapplicableCommand]), "all nodes have applied the command");
+        Assert.Equal(2, cluster.Await(cluster[1].ProposeAsync("b")));
     }
 
     [Fact]
     public void State_that_cannot_be_serialized_raises_an_alarm_and_keeps_the_log()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader(SnapshotEveryFiveEntries);
-        var leader = cluster.Leader;
-        cluster.GetResult(leader.ProposeAsync(ListStateMachine.CommandThatPreventsSnapshots));
+        var cluster = ListNodes.StartWithLeader(SnapshotEveryFiveEntries);
+        var leader = cluster.LeaderNode;
+        cluster.Await(leader.ProposeAsync(ListStateMachine.CommandThatPreventsSnapshots));
         foreach (var n in Enumerable.Range(0, 5)) _ = leader.ProposeAsync($"{n}");
 
         cluster.RunUntil(() => !leader.State.Alarms.IsEmpty, "an alarm");
 
         Assert.Matches(
             $"the state at T1#[0-9]+ cannot be written: {ListStateMachine.CommandThatPreventsSnapshots}", leader.State.Alarms[0].Message);
-        Assert.Equal(7, cluster.GetResult(leader.ProposeAsync("more")));
+        Assert.Equal(7, cluster.Await(leader.ProposeAsync("more")));
         // the log was not compacted
-        Assert.Equal(ListStateMachine.CommandThatPreventsSnapshots, ThreeNodeCluster.GetLoggedCommands(cluster.GetStorage(leader.Id))[0]);
+        Assert.Equal(ListStateMachine.CommandThatPreventsSnapshots, cluster.GetLoggedCommands(leader.Id)[0]);
     }
 
     [Fact]
     public void Snapshot_that_cannot_be_deserialized_raises_an_alarm_when_the_node_starts()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader(SnapshotEveryFiveEntries);
-        cluster.GetResult(Task.WhenAll(Enumerable.Range(0, 20).Select(n => cluster.Leader.ProposeAsync($"{n}"))));
-        var node = cluster.Leader;
+        var cluster = ListNodes.StartWithLeader(SnapshotEveryFiveEntries);
+        cluster.Await(Task.WhenAll(Enumerable.Range(0, 20).Select(n => cluster.LeaderNode.ProposeAsync($"{n}"))));
+        var node = cluster.LeaderNode;
         cluster.RunUntil(() => node.State.Snapshot.LastIncluded.Index > LogIndex.Zero, "a snapshot was taken");
-        cluster.AdvanceBy(100);
+        cluster.Advance(0.1);
         node.StopImmediately();
 
         var restarted = cluster.Start(node.Id, new ListStateMachine { CannotReadSnapshots = true });
@@ -114,8 +114,8 @@ public sealed class RaftNodeFailureTests
     [Fact]
     public void Cause_of_a_delay_does_not_quote_the_command_of_another_client()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
-        _ = cluster.Leader.ProposeAsync(ListStateMachine.InapplicableCommand);
+        var cluster = ListNodes.StartWithLeader();
+        _ = cluster.LeaderNode.ProposeAsync(ListStateMachine.InapplicableCommand);
 
         Assert.Matches(ListStateMachine.InapplicableCommand, WaitForAlarm(cluster, cluster[1]));
         Assert.DoesNotMatch(ListStateMachine.InapplicableCommand, cluster[1].DescribeDelay());
@@ -124,8 +124,8 @@ public sealed class RaftNodeFailureTests
     [Fact]
     public void Stale_read_does_not_return_the_initial_state_after_a_restart()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
-        cluster.GetResult(cluster[1].ProposeAsync("a"));
+        var cluster = ListNodes.StartWithLeader();
+        cluster.Await(cluster[1].ProposeAsync("a"));
         cluster[1].StopImmediately();
 
         var restarted = cluster.Start(new(1), ListStateMachine.Instance);
@@ -136,19 +136,19 @@ public sealed class RaftNodeFailureTests
     [Fact]
     public void Exception_in_a_read_function_fails_only_that_read()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
-        cluster.GetResult(cluster.Leader.ProposeAsync("a"));
+        var cluster = ListNodes.StartWithLeader();
+        cluster.Await(cluster.LeaderNode.ProposeAsync("a"));
 
-        var failingRead = cluster.Leader.ReadAsync<int>(_ => throw new InvalidOperationException("from the read function"));
-        var nextRead = cluster.Leader.ReadAsync(state => state.Count);
+        var failingRead = cluster.LeaderNode.ReadAsync<int>(_ => throw new InvalidOperationException("from the read function"));
+        var nextRead = cluster.LeaderNode.ReadAsync(state => state.Count);
 
-        Assert.Equal(1, cluster.GetResult(nextRead));
-        Assert.Equal("from the read function", cluster.GetException<InvalidOperationException>(failingRead).Message);
-        Assert.Equal(2, cluster.GetResult(cluster.Leader.ProposeAsync("b")));
-        Assert.False(cluster.Leader.Completion.IsCompleted);
+        Assert.Equal(1, cluster.Await(nextRead));
+        Assert.Equal("from the read function", cluster.AwaitFailure<InvalidOperationException>(failingRead).Message);
+        Assert.Equal(2, cluster.Await(cluster.LeaderNode.ProposeAsync("b")));
+        Assert.False(cluster.LeaderNode.Completion.IsCompleted);
     }
 
-    private static string WaitForAlarm(ThreeNodeCluster cluster, RaftNode node)
+    private static string WaitForAlarm(VirtualCluster cluster, RaftNode node)
     {
         cluster.RunUntil(() => node.State.HasAlarm(AlarmKind.ApplyStopped), "the node has stopped applying");
         return Assert.Single(node.State.Alarms).Message;

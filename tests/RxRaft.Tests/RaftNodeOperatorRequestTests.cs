@@ -1,47 +1,47 @@
 using System.Threading.Tasks;
+using static RxRaft.Tests.ListNodes;
 
 namespace RxRaft.Tests;
 
 /// <summary>Leadership transfers, and rejected requests of an operator.</summary>
 public sealed class RaftNodeOperatorRequestTests
 {
-    private static readonly NodeId S4 = new(4);
     private static readonly RequestOutcome Done = new RequestOutcome.Done();
 
     [Fact]
     public void Leadership_transfer_makes_the_target_leader_without_an_election_timeout()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
-        var target = cluster.Followers[1];
-        cluster.GetResult(cluster.Leader.ProposeAsync("a"));
+        var cluster = StartWithLeader();
+        var target = cluster.FollowerNodes[1];
+        cluster.Await(cluster.LeaderNode.ProposeAsync("a"));
 
-        Assert.Equal(Done, cluster.GetResult(cluster.Leader.Operators.TryTransferLeadership(target.Id)));
+        Assert.Equal(Done, cluster.Await(cluster.LeaderNode.Operators.TryTransferLeadership(target.Id)));
 
         cluster.RunUntil(() => target.State.Role is Role.Leader, "the target is leader", seconds: 0.1);
-        Assert.Equal(2, cluster.GetResult(target.ProposeAsync("b")));
+        Assert.Equal(2, cluster.Await(target.ProposeAsync("b")));
     }
 
     [Fact]
     public void Leader_continues_if_the_target_of_a_transfer_does_not_become_leader()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
-        var (leader, target) = (cluster.Leader, cluster.Follower);
+        var cluster = StartWithLeader();
+        var (leader, target) = (cluster.LeaderNode, cluster.FollowerNode);
         cluster.Isolate(target);
 
         // TimeoutNow was sent.
-        Assert.Equal(new RequestOutcome.Unknown(), cluster.GetResult(leader.Operators.TryTransferLeadership(target.Id)));
-        Assert.Equal(1, cluster.GetResult(leader.ProposeAsync("a")));
+        Assert.Equal(new RequestOutcome.Unknown(), cluster.Await(leader.Operators.TryTransferLeadership(target.Id)));
+        Assert.Equal(1, cluster.Await(leader.ProposeAsync("a")));
 
-        var outcome = Assert.IsType<RequestOutcome.Rejected>(cluster.GetResult(leader.Operators.TryTransferLeadership(target.Id)));
+        var outcome = Assert.IsType<RequestOutcome.Rejected>(cluster.Await(leader.Operators.TryTransferLeadership(target.Id)));
         Assert.StartsWith($"{target.Id} has not caught up", outcome.Reason, StringComparison.Ordinal);
     }
 
     [Fact]
     public void Request_for_the_leader_throws_at_a_follower_and_names_the_leader()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
-        var follower = cluster.Follower;
-        cluster.GetResult(follower.ProposeAsync("a"));
+        var cluster = StartWithLeader();
+        var follower = cluster.FollowerNode;
+        cluster.Await(follower.ProposeAsync("a"));
 
         Task[] calls =
         [
@@ -54,14 +54,14 @@ public sealed class RaftNodeOperatorRequestTests
             cluster.RunUntil(() => call.IsCompleted, "the call has ended");
             var failure = Assert.IsType<RaftRequestException>(call.Exception?.InnerException);
             Assert.Equal(RequestFailure.Unavailable, failure.Failure);
-            Assert.Contains($"that is {cluster.Leader.Id}", failure.Message, StringComparison.Ordinal);
+            Assert.Contains($"that is {cluster.Leader}", failure.Message, StringComparison.Ordinal);
         }
     }
 
     [Fact]
     public void Id_that_has_never_been_a_member_is_rejected()
     {
-        var leader = ThreeNodeCluster.StartWithLeader().Leader;
+        var leader = StartWithLeader().LeaderNode;
 
         foreach (var call in new[] { leader.RemoveMemberAsync(new(9)), leader.TransferLeadershipAsync(new(9)) })
             Assert.Equal(RejectionCause.UnknownMember, Assert.IsType<RaftRequestException>(call.Exception?.InnerException).Cause);
@@ -70,9 +70,9 @@ public sealed class RaftNodeOperatorRequestTests
     [Fact]
     public void Rejected_request_throws_with_its_cause()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
+        var cluster = StartWithLeader();
 
-        var call = cluster.Leader.BootstrapAsync();
+        var call = cluster.LeaderNode.BootstrapAsync();
 
         cluster.RunUntil(() => call.IsCompleted, "the call has ended");
         Assert.Equal(RejectionCause.CannotBootstrap, Assert.IsType<RaftRequestException>(call.Exception?.InnerException).Cause);
@@ -81,74 +81,74 @@ public sealed class RaftNodeOperatorRequestTests
     [Fact]
     public void Impossible_request_is_rejected_with_its_reason_and_changes_nothing()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
-        cluster.Network.Connect(S4);
+        var cluster = StartWithLeader();
         var none = NodeSet.Empty;
-        var all = cluster.Leader.State.Configuration.Members;
+        var all = cluster.LeaderNode.State.Configuration.Members;
 
         Assert.Equal(
-            "S9 is not a voter (voters S1 S2 S3)", GetReason(cluster, cluster.Leader.Operators.TryTransferLeadership(new NodeId(9))));
-        Assert.Equal("the transport does not know S9", GetReason(cluster, cluster.Leader.Operators.TryAddMember(new NodeId(9))));
-        Assert.Equal("the transport does not know S8, S9", GetReason(cluster, cluster.Leader.Operators.TryChangeMembership(
+            "S9 is not a voter (voters S1 S2 S3)", GetReason(cluster, cluster.LeaderNode.Operators.TryTransferLeadership(new NodeId(9))));
+        Assert.Equal("the transport does not know S9", GetReason(cluster, cluster.LeaderNode.Operators.TryAddMember(new NodeId(9))));
+        Assert.Equal("the transport does not know S8, S9", GetReason(cluster, cluster.LeaderNode.Operators.TryChangeMembership(
             new MembershipChange.Replace([.. all, new NodeId(8)], Set(new NodeId(9))))));
         Assert.Equal(
-            "S0 cannot be a member: node ids start at 1", GetReason(cluster, cluster.Leader.Operators.TryAddMember(new NodeId(0))));
+            "S0 cannot be a member: node ids start at 1", GetReason(cluster, cluster.LeaderNode.Operators.TryAddMember(new NodeId(0))));
         Assert.Equal("a cluster needs at least one voter",
-            GetReason(cluster, cluster.Leader.Operators.TryChangeMembership(new MembershipChange.Replace(none, none))));
+            GetReason(cluster, cluster.LeaderNode.Operators.TryChangeMembership(new MembershipChange.Replace(none, none))));
         Assert.Equal("S3 cannot be both voter and learner",
-            GetReason(cluster, cluster.Leader.Operators.TryChangeMembership(new MembershipChange.Replace(all, Set(new NodeId(3))))));
-        Assert.Equal("voters S1 S2 S3", $"{cluster.Leader.State.Configuration}");
+            GetReason(cluster, cluster.LeaderNode.Operators.TryChangeMembership(new MembershipChange.Replace(all, Set(new NodeId(3))))));
+        Assert.Equal("voters S1 S2 S3", $"{cluster.LeaderNode.State.Configuration}");
     }
 
     [Fact]
     public void Last_voter_cannot_be_removed()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
-        var leader = cluster.Leader;
+        var cluster = StartWithLeader();
+        var leader = cluster.LeaderNode;
         var leaderOnly = new MembershipChange.Replace(Set(leader.Id), NodeSet.Empty);
-        Assert.Equal(Done, cluster.GetResult(leader.Operators.TryChangeMembership(leaderOnly)));
+        Assert.Equal(Done, cluster.Await(leader.Operators.TryChangeMembership(leaderOnly)));
 
         Assert.Equal("a cluster needs at least one voter", GetReason(cluster, leader.Operators.TryRemoveMember(leader.Id)));
-        Assert.Equal(1, cluster.GetResult(leader.ProposeAsync("a")));
+        Assert.Equal(1, cluster.Await(leader.ProposeAsync("a")));
     }
 
     [Fact]
     public void New_member_that_does_not_run_remains_a_learner_until_it_is_added_again()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
-        cluster.Network.Connect(S4);
+        var cluster = StartWithLeader();
 
-        Assert.Equal("S4 did not catch up in time and remains a learner", GetReason(cluster, cluster.Leader.Operators.TryAddMember(S4)));
-        Assert.Equal("voters S1 S2 S3, learners S4", $"{cluster.Leader.State.Configuration}");
+        var reason = GetReason(cluster, cluster.LeaderNode.Operators.TryAddMember(S4));
 
-        cluster.Join(4);
-        Assert.Equal(Done, cluster.GetResult(cluster.Leader.Operators.TryAddMember(S4)));
+        Assert.Equal("S4 did not catch up in time and remains a learner", reason);
+        Assert.Equal("voters S1 S2 S3, learners S4", $"{cluster.LeaderNode.State.Configuration}");
+
+        cluster.Start(S4);
+        Assert.Equal(Done, cluster.Await(cluster.LeaderNode.Operators.TryAddMember(S4)));
     }
 
     [Fact]
     public void Membership_change_is_rejected_while_another_one_is_in_progress()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
-        cluster.Join(4);
+        var cluster = StartWithLeader();
+        cluster.Start(S4);
 
-        var (first, second) = (cluster.Leader.Operators.TryAddMember(S4), cluster.Leader.Operators.TryRemoveMember(cluster.Follower.Id));
+        var first = cluster.LeaderNode.Operators.TryAddMember(S4);
+        var second = cluster.LeaderNode.Operators.TryRemoveMember(cluster.Follower);
 
         Assert.StartsWith("another membership change is in progress", GetReason(cluster, second), StringComparison.Ordinal);
-        Assert.Equal(Done, cluster.GetResult(first));
+        Assert.Equal(Done, cluster.Await(first));
     }
 
     [Fact]
     public void Follower_rejects_operator_requests_and_names_the_leader()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
-        cluster.Network.Connect(S4);
-        var notLeader = new RequestOutcome.NotLeader(cluster.Leader.Id);
+        var cluster = StartWithLeader();
+        var notLeader = new RequestOutcome.NotLeader(cluster.Leader);
 
-        Assert.Equal(notLeader, cluster.GetResult(cluster.Follower.Operators.TryAddMember(S4)));
-        Assert.Equal(notLeader, cluster.GetResult(cluster.Follower.Operators.TryRemoveMember(cluster.Leader.Id)));
-        Assert.Equal(notLeader, cluster.GetResult(cluster.Follower.Operators.TryTransferLeadership(cluster.Follower.Id)));
+        Assert.Equal(notLeader, cluster.Await(cluster.FollowerNode.Operators.TryAddMember(S4)));
+        Assert.Equal(notLeader, cluster.Await(cluster.FollowerNode.Operators.TryRemoveMember(cluster.Leader)));
+        Assert.Equal(notLeader, cluster.Await(cluster.FollowerNode.Operators.TryTransferLeadership(cluster.Follower)));
     }
 
-    private static string GetReason(ThreeNodeCluster cluster, Task<RequestOutcome> request) =>
-        Assert.IsType<RequestOutcome.Rejected>(cluster.GetResult(request)).Reason;
+    private static string GetReason(VirtualCluster cluster, Task<RequestOutcome> request) =>
+        Assert.IsType<RequestOutcome.Rejected>(cluster.Await(request)).Reason;
 }

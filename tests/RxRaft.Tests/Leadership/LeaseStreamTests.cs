@@ -70,13 +70,13 @@ public sealed class LeaseStreamTests
     [Fact]
     public void Isolated_leader_and_its_successor_never_name_themselves_at_the_same_time()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
-        var counts = Record(cluster.Nodes.Map(node => node.Leadership.Select(leadership => leadership.Leader == node.Id))
+        var cluster = ListNodes.StartWithLeader();
+        var counts = Record(cluster.RunningNodes.Select(node => node.Leadership.Select(leadership => leadership.Leader == node.Id))
             .CombineLatest(claims => claims.Count(isLeader => isLeader)).DistinctUntilChanged().SkipWhile(count => count == 0));
-        cluster.AdvanceBy(100);
+        cluster.Advance(0.1);
 
-        cluster.RefuseConnections(cluster.Leader);      // the others elect a leader at once
-        cluster.AdvanceBy(1_000);
+        cluster.RefuseConnections(cluster.LeaderNode);      // the others elect a leader at once
+        cluster.Advance(1);
 
         Assert.Equal([1, 0, 1], GetValues(counts));
     }
@@ -86,9 +86,9 @@ public sealed class LeaseStreamTests
     [InlineData(true)]
     public async Task Every_stream_of_a_leader_ends_as_the_node_did_after_a_truthful_value(bool halts)
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
-        var node = cluster.Leader;
-        cluster.AdvanceBy(100);
+        var cluster = ListNodes.StartWithLeader();
+        var node = cluster.LeaderNode;
+        cluster.Advance(0.1);
         IObservable<string>[] streams =
         [
             node.Lease.Select(lease => $"{lease}"),
@@ -102,7 +102,12 @@ public sealed class LeaseStreamTests
         ];
         var early = streams.Select(Record).ToList();
 
-        if (halts) cluster.GetException<Exception>(node.ProposeAsync(ListStateMachine.HaltingCommand));
+        if (halts)
+        {
+            var proposal = node.ProposeAsync(ListStateMachine.HaltingCommand);
+            cluster.AdvanceThroughHalt(seconds: 0.1);
+            cluster.AwaitFailure<Exception>(proposal);
+        }
         else await node.DisposeAsync();
 
         var reason = node.Completion.Exception?.InnerException;

@@ -11,117 +11,117 @@ public sealed class CommandProposerTests
     [Fact]
     public void Command_at_the_leader_returns_the_result_of_the_state_machine()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
+        var cluster = ListNodes.StartWithLeader();
 
-        Assert.Equal(1, cluster.GetResult(cluster.Leader.ProposeAsync("a")));
-        Assert.Equal(new RequestOutcome<int>.Applied(2), cluster.GetResult(cluster.Leader.TryProposeAsync("b")));
+        Assert.Equal(1, cluster.Await(cluster.LeaderNode.ProposeAsync("a")));
+        Assert.Equal(new RequestOutcome<int>.Applied(2), cluster.Await(cluster.LeaderNode.TryProposeAsync("b")));
     }
 
     [Fact]
     public Task Commands_that_wait_for_the_session_stay_in_virtual_time_without_a_context() => Task.Run(() =>
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
+        var cluster = ListNodes.StartWithLeader();
         string[] commands = [.. Enumerable.Range(0, 200).Select(number => $"{number}")];
 
-        Task<int>[] results = [.. commands.Select(command => cluster.Leader.ProposeAsync(command))];
+        Task<int>[] results = [.. commands.Select(command => cluster.LeaderNode.ProposeAsync(command))];
         cluster.RunUntil(() => results[0].IsCompleted, "the first command is applied");
 
-        Assert.Equal(commands, ThreeNodeCluster.GetLoggedCommands(cluster.GetStorage(cluster.Leader.Id)));
+        Assert.Equal(commands, cluster.GetLoggedCommands(cluster.Leader));
     });
 
     [Fact]
     public void Command_at_a_follower_is_forwarded_and_answered_there()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
+        var cluster = ListNodes.StartWithLeader();
 
-        Assert.Equal(1, cluster.GetResult(cluster.Follower.ProposeAsync("a")));
-        Assert.Equal(new RequestOutcome<int>.Applied(2), cluster.GetResult(cluster.Follower.TryProposeAsync("b")));
-        Assert.Equal(["a", "b"], ThreeNodeCluster.GetAppliedCommands(cluster.Follower));
+        Assert.Equal(1, cluster.Await(cluster.FollowerNode.ProposeAsync("a")));
+        Assert.Equal(new RequestOutcome<int>.Applied(2), cluster.Await(cluster.FollowerNode.TryProposeAsync("b")));
+        Assert.Equal(["a", "b"], cluster.FollowerNode.AppliedCommands);
     }
 
     [Fact]
     public void TryProposeAsync_returns_the_leader_if_forwarding_is_off()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader(settings => settings with { ForwardProposals = false });
+        var cluster = ListNodes.StartWithLeader(settings => settings with { ForwardProposals = false });
 
-        var outcome = cluster.GetResult(cluster.Follower.TryProposeAsync("a"));
-        cluster.AdvanceBy(1_000);
+        var outcome = cluster.Await(cluster.FollowerNode.TryProposeAsync("a"));
+        cluster.Advance(1);
 
-        Assert.Equal(new RequestOutcome<int>.NotLeader(cluster.Leader.Id), outcome);
-        Assert.Empty(ThreeNodeCluster.GetAppliedCommands(cluster.Leader));
+        Assert.Equal(new RequestOutcome<int>.NotLeader(cluster.Leader), outcome);
+        Assert.Empty(cluster.LeaderNode.AppliedCommands);
     }
 
     [Fact]
     public void ProposeAsync_waits_until_its_node_is_leader_if_forwarding_is_off()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader(settings => settings with { ForwardProposals = false });
-        var follower = cluster.Follower;
+        var cluster = ListNodes.StartWithLeader(settings => settings with { ForwardProposals = false });
+        var follower = cluster.FollowerNode;
 
         var result = follower.ProposeAsync("a");
-        cluster.AdvanceBy(1_000);
+        cluster.Advance(1);
         Assert.False(result.IsCompleted);
 
-        Assert.Equal(new RequestOutcome.Done(), cluster.GetResult(cluster.Leader.Operators.TryTransferLeadership(follower.Id)));
-        Assert.Equal(1, cluster.GetResult(result));
+        Assert.Equal(new RequestOutcome.Done(), cluster.Await(cluster.LeaderNode.Operators.TryTransferLeadership(follower.Id)));
+        Assert.Equal(1, cluster.Await(result));
     }
 
     [Fact]
     public void TryProposeAsync_returns_NotLeader_and_ProposeAsync_waits_without_a_leader()
     {
-        var cluster = new ThreeNodeCluster();
+        var cluster = ListNodes.Start();
 
-        Assert.Equal(new RequestOutcome<int>.NotLeader(None), cluster.GetResult(cluster[1].TryProposeAsync("a"), seconds: 0.01));
-        Assert.Equal(1, cluster.GetResult(cluster[1].ProposeAsync("b")));
+        Assert.Equal(new RequestOutcome<int>.NotLeader(None), cluster.Await(cluster[1].TryProposeAsync("a"), seconds: 0.01));
+        Assert.Equal(1, cluster.Await(cluster[1].ProposeAsync("b")));
     }
 
     [Fact]
     public void Command_is_applied_once_although_its_node_retries_with_a_new_leader()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
-        var (oldLeader, clientNode) = (cluster.Leader, cluster.Follower);
-        cluster.GetResult(clientNode.ProposeAsync("before"));
+        var cluster = ListNodes.StartWithLeader();
+        var (oldLeader, clientNode) = (cluster.LeaderNode, cluster.FollowerNode);
+        cluster.Await(clientNode.ProposeAsync("before"));
         cluster.Isolate(oldLeader);
 
         var result = clientNode.ProposeAsync("a");
-        cluster.RunUntil(() => cluster.Leader != oldLeader, "another leader");
+        cluster.RunUntil(() => cluster.Cluster.Leader.Exists(leader => leader != oldLeader.Id), "another leader");
         cluster.Reconnect(oldLeader);
 
-        Assert.Equal(2, cluster.GetResult(result));
-        cluster.RunUntil(() => cluster.Followers.ForAll(node => ThreeNodeCluster.GetAppliedCommands(node).Length == 2), "agreement");
-        Assert.Equal(["before", "a"], ThreeNodeCluster.GetAppliedCommands(oldLeader));
+        Assert.Equal(2, cluster.Await(result));
+        cluster.RunUntil(() => cluster.FollowerNodes.All(node => node.AppliedCommands.Length == 2), "agreement");
+        Assert.Equal(["before", "a"], oldLeader.AppliedCommands);
     }
 
     [Fact]
     public void Retry_of_an_applied_command_returns_the_first_result()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
-        var clientNode = cluster.Follower;
-        cluster.GetResult(clientNode.ProposeAsync("before"));
+        var cluster = ListNodes.StartWithLeader();
+        var clientNode = cluster.FollowerNode;
+        cluster.Await(clientNode.ProposeAsync("before"));
         var result = clientNode.ProposeAsync("a");
-        var lastIndex = cluster.Leader.State.Log.LastIndex;
-        while (cluster.Leader.State.Log.LastIndex == lastIndex) cluster.Scheduler.AdvanceBy(1);
+        var lastIndex = cluster.LeaderNode.State.Log.LastIndex;
+        while (cluster.LeaderNode.State.Log.LastIndex == lastIndex) cluster.Scheduler.AdvanceBy(1);
         cluster.Isolate(clientNode);             // the leader has the command, but its answer is lost
-        cluster.AdvanceBy(1_000);
-        Assert.Equal(2, ThreeNodeCluster.GetAppliedCommands(cluster.Leader).Length);
+        cluster.Advance(1);
+        Assert.Equal(2, cluster.LeaderNode.AppliedCommands.Length);
         Assert.False(result.IsCompleted);
 
         cluster.Reconnect(clientNode);
 
-        Assert.Equal(2, cluster.GetResult(result));
-        cluster.AdvanceBy(1_000);
-        Assert.Equal(["before", "a"], ThreeNodeCluster.GetAppliedCommands(clientNode));
+        Assert.Equal(2, cluster.Await(result));
+        cluster.Advance(1);
+        Assert.Equal(["before", "a"], clientNode.AppliedCommands);
     }
 
     [Fact]
     public void Concurrent_commands_of_one_caller_are_each_applied_once()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
+        var cluster = ListNodes.StartWithLeader();
 
-        var commands = Enumerable.Range(0, 100).Select(n => cluster.Follower.ProposeAsync($"{n}")).ToArray();
-        var results = cluster.GetResult(Task.WhenAll(commands));
+        var commands = Enumerable.Range(0, 100).Select(n => cluster.FollowerNode.ProposeAsync($"{n}")).ToArray();
+        var results = cluster.Await(Task.WhenAll(commands));
 
         Assert.Equal(Enumerable.Range(1, 100), results.Order());
-        Assert.Equal(100, ThreeNodeCluster.GetAppliedCommands(cluster.Leader).Distinct().Count());
+        Assert.Equal(100, cluster.LeaderNode.AppliedCommands.Distinct().Count());
     }
 
     [Theory]
@@ -129,29 +129,29 @@ public sealed class CommandProposerTests
     [InlineData(false)]
     public void Command_above_the_size_limit_is_rejected_with_the_limit(bool atLeader)
     {
-        var cluster = ThreeNodeCluster.StartWithLeader(settings => settings with { Limits = new() { MaxCommandBytes = 10 } });
-        var node = atLeader ? cluster.Leader : cluster.Follower;
+        var cluster = ListNodes.StartWithLeader(settings => settings with { Limits = new() { MaxCommandBytes = 10 } });
+        var node = atLeader ? cluster.LeaderNode : cluster.FollowerNode;
 
-        var failure = cluster.GetException<RaftRequestException>(node.ProposeAsync("12345678901"));
-        var outcome = Assert.IsType<RequestOutcome<int>.Rejected>(cluster.GetResult(node.TryProposeAsync("12345678901")));
+        var failure = cluster.AwaitFailure<RaftRequestException>(node.ProposeAsync("12345678901"));
+        var outcome = Assert.IsType<RequestOutcome<int>.Rejected>(cluster.Await(node.TryProposeAsync("12345678901")));
 
         Assert.Equal(RequestFailure.Rejected, failure.Failure);
         Assert.All(new[] { failure.Message, outcome.Reason }, message =>
             Assert.Contains("the command has 11 bytes, and MaxCommandBytes is 10", message, StringComparison.Ordinal));
-        Assert.Equal(1, cluster.GetResult(node.ProposeAsync("1234567890")));           // the limit is inclusive
+        Assert.Equal(1, cluster.Await(node.ProposeAsync("1234567890")));           // the limit is inclusive
     }
 
     [Fact]
     public void TryProposeAsync_returns_the_exceeded_proposal_limit_and_ProposeAsync_waits()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader(settings => settings with { Limits = new() { MaxPendingProposals = 2 } });
-        cluster.GetResult(cluster.Leader.ProposeAsync("first"));
+        var cluster = ListNodes.StartWithLeader(settings => settings with { Limits = new() { MaxPendingProposals = 2 } });
+        cluster.Await(cluster.LeaderNode.ProposeAsync("first"));
 
-        var singleAttempts = Enumerable.Range(0, 5).Select(n => cluster.Leader.TryProposeAsync($"{n}")).ToArray();
-        var commands = Enumerable.Range(0, 5).Select(n => cluster.Leader.ProposeAsync($"more {n}")).ToArray();
+        var singleAttempts = Enumerable.Range(0, 5).Select(n => cluster.LeaderNode.TryProposeAsync($"{n}")).ToArray();
+        var commands = Enumerable.Range(0, 5).Select(n => cluster.LeaderNode.ProposeAsync($"more {n}")).ToArray();
 
-        Assert.Contains(new RequestOutcome<int>.Busy("MaxPendingProposals is 2"), cluster.GetResult(Task.WhenAll(singleAttempts)));
-        Assert.Equal(5, cluster.GetResult(Task.WhenAll(commands)).Distinct().Count());
+        Assert.Contains(new RequestOutcome<int>.Busy("MaxPendingProposals is 2"), cluster.Await(Task.WhenAll(singleAttempts)));
+        Assert.Equal(5, cluster.Await(Task.WhenAll(commands)).Distinct().Count());
     }
 
     /// <remarks>Takes a second in real time. It would take minutes if each waiting command made every step slower.</remarks>
@@ -187,19 +187,19 @@ public sealed class CommandProposerTests
     [Fact]
     public void Null_arguments_are_rejected()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
+        var cluster = ListNodes.StartWithLeader();
 
-        Assert.Throws<ArgumentNullException>("command", () => { _ = cluster.Leader.ProposeAsync(null!); });
-        Assert.Throws<ArgumentNullException>("command", () => { _ = cluster.Leader.TryProposeAsync(null!); });
-        Assert.Throws<ArgumentNullException>("read", () => { _ = cluster.Leader.ReadAsync<int>(read: null!); });
-        Assert.Throws<ArgumentNullException>("change", () => { _ = cluster.Leader.ChangeMembershipAsync(null!); });
-        Assert.Throws<ArgumentNullException>("work", () => { _ = cluster.Leader.RunWhileLeaderAsync(null!, CancellationToken.None); });
+        Assert.Throws<ArgumentNullException>("command", () => { _ = cluster.LeaderNode.ProposeAsync(null!); });
+        Assert.Throws<ArgumentNullException>("command", () => { _ = cluster.LeaderNode.TryProposeAsync(null!); });
+        Assert.Throws<ArgumentNullException>("read", () => { _ = cluster.LeaderNode.ReadAsync<int>(read: null!); });
+        Assert.Throws<ArgumentNullException>("change", () => { _ = cluster.LeaderNode.ChangeMembershipAsync(null!); });
+        Assert.Throws<ArgumentNullException>("work", () => { _ = cluster.LeaderNode.RunWhileLeaderAsync(null!, CancellationToken.None); });
     }
 
     [Fact]
     public void Command_that_cannot_be_serialized_fails_only_its_caller_and_at_once()
     {
-        var cluster = new ThreeNodeCluster();           // has no leader yet
+        var cluster = ListNodes.Start();           // has no leader yet
 
         var command = cluster[1].ProposeAsync(ListStateMachine.UnserializableCommand);
         var singleAttempt = cluster[1].TryProposeAsync(ListStateMachine.UnserializableCommand);
@@ -209,35 +209,35 @@ public sealed class CommandProposerTests
             var exception = Assert.IsType<ArgumentException>(task.Exception?.InnerException);
             Assert.Equal(ListStateMachine.UnserializableCommand, exception.InnerException!.Message);
         });
-        Assert.Equal(1, cluster.GetResult(cluster[1].ProposeAsync("a")));
+        Assert.Equal(1, cluster.Await(cluster[1].ProposeAsync("a")));
     }
 
     [Fact]
     public void Node_opens_a_new_session_after_the_cluster_has_dropped_the_old_one()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader(settings => settings with { Limits = new() { MaxSessions = 1 } });
-        cluster.GetResult(cluster[1].ProposeAsync("a"));
-        cluster.GetResult(cluster[2].ProposeAsync("b"));           // the session of S2 replaces that of S1
+        var cluster = ListNodes.StartWithLeader(settings => settings with { Limits = new() { MaxSessions = 1 } });
+        cluster.Await(cluster[1].ProposeAsync("a"));
+        cluster.Await(cluster[2].ProposeAsync("b"));           // the session of S2 replaces that of S1
 
-        Assert.IsType<RequestOutcome<int>.SessionExpired>(cluster.GetResult(cluster[1].TryProposeAsync("c")));
-        Assert.Equal(3, cluster.GetResult(cluster[1].ProposeAsync("d")));
-        Assert.Equal(4, cluster.GetResult(cluster[2].ProposeAsync("e")));
-        Assert.Equal(["a", "b", "d", "e"], ThreeNodeCluster.GetAppliedCommands(cluster[2]));
+        Assert.IsType<RequestOutcome<int>.SessionExpired>(cluster.Await(cluster[1].TryProposeAsync("c")));
+        Assert.Equal(3, cluster.Await(cluster[1].ProposeAsync("d")));
+        Assert.Equal(4, cluster.Await(cluster[2].ProposeAsync("e")));
+        Assert.Equal(["a", "b", "d", "e"], cluster[2].AppliedCommands);
     }
 
     [Fact]
     public void Outcome_is_unknown_if_the_session_expires_between_two_attempts()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader(settings => settings with { Limits = new() { MaxSessions = 1 } });
-        var (clientNode, otherFollowers) = (cluster.Follower, cluster.Followers.Tail);
-        cluster.GetResult(clientNode.ProposeAsync("a"));
+        var cluster = ListNodes.StartWithLeader(settings => settings with { Limits = new() { MaxSessions = 1 } });
+        var (clientNode, otherFollower) = (cluster.FollowerNodes[0], cluster.FollowerNodes[1]);
+        cluster.Await(clientNode.ProposeAsync("a"));
         cluster.Isolate(clientNode);
         var result = clientNode.ProposeAsync("b");
-        cluster.AdvanceBy(1_000);                                    // the first attempts get no answer
-        cluster.GetResult(otherFollowers[0].ProposeAsync("c"));
+        cluster.Advance(1);                                    // the first attempts get no answer
+        cluster.Await(otherFollower.ProposeAsync("c"));
         cluster.Reconnect(clientNode);
 
-        var failure = cluster.GetException<RaftRequestException>(result);
+        var failure = cluster.AwaitFailure<RaftRequestException>(result);
 
         Assert.Equal(RequestFailure.Unknown, failure.Failure);
         Assert.Contains("dropped the session", failure.Message, StringComparison.Ordinal);
@@ -246,46 +246,47 @@ public sealed class CommandProposerTests
     [Fact]
     public void Outcome_is_unknown_if_a_new_leader_with_other_limits_rejects_a_retry()
     {
-        var cluster    = ThreeNodeCluster.StartWithLeader();
-        var clientNode = cluster.Follower;
-        cluster.GetResult(clientNode.ProposeAsync("a"));
+        var cluster    = ListNodes.StartWithLeader();
+        var clientNode = cluster.FollowerNode;
+        cluster.Await(clientNode.ProposeAsync("a"));
         var result = clientNode.ProposeAsync("12345");
         cluster.Isolate(clientNode);
-        cluster.AdvanceBy(1_000);                                    // the first attempts get no answer
-        foreach (var other in cluster.Nodes.Filter(node => node != clientNode))
+        cluster.Advance(1);                                    // the first attempts get no answer
+        cluster.ConfigureNode = node => node with { Protocol = node.Protocol with { Limits = new() { MaxCommandBytes = 4 } } };
+        foreach (var other in cluster.RunningNodes.Where(node => node != clientNode))
         {
             var disposal = other.DisposeAsync().AsTask();
             cluster.RunUntil(() => disposal.IsCompleted, "a node has stopped");
-            cluster.Start(other.Id, configure: settings => settings with { Limits = new() { MaxCommandBytes = 4 } });
+            cluster.Start(other.Id);
         }
 
         cluster.Reconnect(clientNode);
 
-        Assert.Equal(RequestFailure.Unknown, cluster.GetException<RaftRequestException>(result).Failure);
+        Assert.Equal(RequestFailure.Unknown, cluster.AwaitFailure<RaftRequestException>(result).Failure);
     }
 
     [Fact]
     public void Cancellation_ends_the_wait_but_the_command_may_still_be_applied()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
-        cluster.GetResult(cluster.Follower.ProposeAsync("first"));
+        var cluster = ListNodes.StartWithLeader();
+        cluster.Await(cluster.FollowerNode.ProposeAsync("first"));
         using var cancellation = new CancellationTokenSource();
 
-        var result = cluster.Follower.ProposeAsync("a", cancellation.Token);
+        var result = cluster.FollowerNode.ProposeAsync("a", cancellation.Token);
         cancellation.Cancel();
 
         Assert.True(result.IsCanceled);
-        cluster.RunUntil(() => ThreeNodeCluster.GetAppliedCommands(cluster.Leader).Contains("a"), "the command is applied");
-        Assert.Equal(3, cluster.GetResult(cluster.Follower.ProposeAsync("next")));
+        cluster.RunUntil(() => cluster.LeaderNode.AppliedCommands.Contains("a"), "the command is applied");
+        Assert.Equal(3, cluster.Await(cluster.FollowerNode.ProposeAsync("next")));
     }
 
     [Fact]
     public void Cancellation_ends_the_wait_for_a_leader_and_for_a_session()
     {
-        var cluster = new ThreeNodeCluster();
+        var cluster = ListNodes.Start();
         using var cancellation = new CancellationTokenSource();
         var result = cluster[1].ProposeAsync("a", cancellation.Token);
-        cluster.AdvanceBy(1);
+        cluster.Advance(0.001);
 
         cancellation.Cancel();
 
@@ -295,47 +296,47 @@ public sealed class CommandProposerTests
     [Fact]
     public void Requests_with_a_cancelled_token_have_no_effect()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
-        cluster.GetResult(cluster.Leader.ProposeAsync("a"));
+        var cluster = ListNodes.StartWithLeader();
+        cluster.Await(cluster.LeaderNode.ProposeAsync("a"));
         var cancelled = new CancellationToken(canceled: true);
 
         Task[] requests =
         [
-            cluster.Leader.ProposeAsync("b", cancelled), cluster.Leader.TryProposeAsync("c", cancelled),
-            cluster.Leader.ReadAsync(_ => 1, cancelled), cluster.Leader.Operators.TryAddMember(new NodeId(2), cancelled),
-            cluster.Leader.Operators.TryTransferLeadership(cluster.Follower.Id, cancelled),
+            cluster.LeaderNode.ProposeAsync("b", cancelled), cluster.LeaderNode.TryProposeAsync("c", cancelled),
+            cluster.LeaderNode.ReadAsync(_ => 1, cancelled), cluster.LeaderNode.Operators.TryAddMember(new NodeId(2), cancelled),
+            cluster.LeaderNode.Operators.TryTransferLeadership(cluster.Follower, cancelled),
         ];
-        cluster.AdvanceBy(1_000);
+        cluster.Advance(1);
 
         Assert.All(requests, request => Assert.True(request.IsCanceled));
-        Assert.Equal(["a"], ThreeNodeCluster.GetAppliedCommands(cluster.Leader));
-        Assert.Equal("a", Assert.Single(cluster.GetResult(cluster.Leader.ReadAsync(state => state))));
+        Assert.Equal(["a"], cluster.LeaderNode.AppliedCommands);
+        Assert.Equal("a", Assert.Single(cluster.Await(cluster.LeaderNode.ReadAsync(state => state))));
     }
 
     [Fact]
     public void Pending_requests_are_completed_when_the_node_stops()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
-        cluster.GetResult(cluster.Follower.ProposeAsync("a"));
-        var node = cluster.Follower;
+        var cluster = ListNodes.StartWithLeader();
+        cluster.Await(cluster.FollowerNode.ProposeAsync("a"));
+        var node = cluster.FollowerNode;
         cluster.Isolate(node);
         var singleAttempt = node.TryProposeAsync("b");
         Task[] requests = [node.ProposeAsync("c"), node.ReadAsync(state => state.Count)];
-        cluster.AdvanceBy(1);
+        cluster.Advance(0.001);
 
         node.StopImmediately();
 
-        Assert.Equal(new RequestOutcome<int>.Unknown(), cluster.GetResult(singleAttempt));
+        Assert.Equal(new RequestOutcome<int>.Unknown(), cluster.Await(singleAttempt));
         Assert.All(requests, request => Assert.Equal(
-            $"Node {node.Id} has stopped", cluster.GetException<ObjectDisposedException>(request).Message));
+            $"Node {node.Id} has stopped", cluster.AwaitFailure<ObjectDisposedException>(request).Message));
     }
 
     [Fact]
     public async Task Disposed_node_rejects_every_request()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
-        var node = cluster.Leader;
-        cluster.GetResult(node.ProposeAsync("a"));
+        var cluster = ListNodes.StartWithLeader();
+        var node = cluster.LeaderNode;
+        cluster.Await(node.ProposeAsync("a"));
         await node.DisposeAsync();
 
         List<Task> requests =

@@ -15,15 +15,14 @@ public sealed class CommandSerializationTests
     public void Bytes_that_were_deserialized_never_change(bool canBeCancelled)
     {
         using var cancellation = new CancellationTokenSource();
-        var cluster = new ThreeNodeCluster();
-        cluster[1].StopImmediately();
-        var node = cluster.Start(new(1), new() { CommandSerializer = new InterningSerializer() });
+        var cluster = ListNodes.Start();
+        var node = cluster.Start(new(1), new ListStateMachine { CommandSerializer = new InterningSerializer() });
         var token = canBeCancelled ? cancellation.Token : default;
-        cluster.GetResult(node.ProposeAsync("a", token));
+        cluster.Await(node.ProposeAsync("a", token));
 
-        cluster.GetResult(Task.WhenAll(node.ProposeAsync("b", token), node.ProposeAsync("c", token)));
+        cluster.Await(Task.WhenAll(node.ProposeAsync("b", token), node.ProposeAsync("c", token)));
 
-        Assert.Equal(["a", "b", "c"], ThreeNodeCluster.GetAppliedCommands(node));
+        Assert.Equal(["a", "b", "c"], node.AppliedCommands);
     }
 
     /// <summary>Keeps the first bytes that it gets for each value, so that equal values share their memory.</summary>

@@ -7,7 +7,7 @@ namespace RxRaft.Tests;
 /// <summary>Requests at a node that cannot complete them.</summary>
 public sealed class RequestTimeoutsTests
 {
-    private readonly ThreeNodeCluster cluster = ThreeNodeCluster.StartWithLeader(requestTimeout: TimeSpan.FromSeconds(10));
+    private readonly VirtualCluster<Arr<string>, string, int> cluster = ListNodes.StartWithLeader(requestTimeout: TimeSpan.FromSeconds(10));
 
     [Theory]
     [InlineData("first proposal")]
@@ -18,10 +18,10 @@ public sealed class RequestTimeoutsTests
     {
         using var cancellation = new CancellationTokenSource();
         var node = cluster[1];
-        if (kind != "first proposal") cluster.GetResult(node.ProposeAsync("a"));
-        cluster.AdvanceBy(5_000);
+        if (kind != "first proposal") cluster.Await(node.ProposeAsync("a"));
+        cluster.Advance(5);
         cluster.Isolate(node);
-        cluster.AdvanceBy(2_400);
+        cluster.Advance(2.4);
 
         var request = kind == "read"
             ? node.ReadAsync(state => state.Count)
@@ -35,7 +35,7 @@ public sealed class RequestTimeoutsTests
     [InlineData(true)]
     public void Proposal_times_out_although_its_attempt_never_ends(bool hasSession)
     {
-        if (hasSession) cluster.GetResult(cluster.Leader.ProposeAsync("a"));
+        if (hasSession) cluster.Await(cluster.LeaderNode.ProposeAsync("a"));
         var node = MakeOnlyVoterWithHungStorage();
 
         Assert.StartsWith($"the storage of {node.Id} has not written", WaitForTimeout(
@@ -47,7 +47,7 @@ public sealed class RequestTimeoutsTests
     {
         var node = MakeOnlyVoterWithHungStorage();
         _ = node.ProposeAsync("opens the first session");
-        cluster.AdvanceBy(3_000);
+        cluster.Advance(3);
         using var subscription = cluster.Scheduler.Schedule(TimeSpan.FromSeconds(6), repeat =>
         {
             _ = node.ProposeAsync("opens the second session, with a later deadline");
@@ -60,9 +60,9 @@ public sealed class RequestTimeoutsTests
     [Fact]
     public void TryProposeAsync_returns_Unknown_with_the_cause()
     {
-        cluster.GetResult(cluster.Leader.ProposeAsync("a"));
+        cluster.Await(cluster.LeaderNode.ProposeAsync("a"));
 
-        var outcome = cluster.GetResult(MakeOnlyVoterWithHungStorage().TryProposeAsync("b"), seconds: 10.3);
+        var outcome = cluster.Await(MakeOnlyVoterWithHungStorage().TryProposeAsync("b"), seconds: 10.3);
 
         Assert.Contains("storage", Assert.IsType<RequestOutcome<int>.Unknown>(outcome).TimeoutCause, StringComparison.Ordinal);
     }
@@ -70,28 +70,28 @@ public sealed class RequestTimeoutsTests
     [Fact]
     public void Timed_out_proposal_is_not_retried_and_later_ones_succeed()
     {
-        var node = cluster.Follower;
-        cluster.GetResult(node.ProposeAsync("a"));
+        var node = cluster.FollowerNode;
+        cluster.Await(node.ProposeAsync("a"));
         cluster.Isolate(node);
         WaitForTimeout(node.ProposeAsync("b"), wasSent: true);
 
         var later = node.ProposeAsync("c");
-        cluster.AdvanceBy(9_000);
+        cluster.Advance(9);
         cluster.Reconnect(node);
 
-        Assert.Equal(2, cluster.GetResult(later));
-        cluster.AdvanceBy(1_000);
-        Assert.Equal(["a", "c"], ThreeNodeCluster.GetAppliedCommands(node));
+        Assert.Equal(2, cluster.Await(later));
+        cluster.Advance(1);
+        Assert.Equal(["a", "c"], node.AppliedCommands);
     }
 
     [Fact]
     public void Stale_read_returns_the_last_applied_state_without_a_quorum()
     {
-        var node = cluster.Follower;
-        cluster.GetResult(node.ProposeAsync("a"));
+        var node = cluster.FollowerNode;
+        cluster.Await(node.ProposeAsync("a"));
         cluster.Isolate(node);
-        cluster.GetResult(cluster.Leader.ProposeAsync("b"));
-        cluster.AdvanceBy(1_000);
+        cluster.Await(cluster.LeaderNode.ProposeAsync("b"));
+        cluster.Advance(1);
 
         Assert.Equal((node.State.LastApplied, Array("a")), node.ReadStale());
     }
@@ -117,14 +117,14 @@ public sealed class RequestTimeoutsTests
     [Fact]
     public void Timeout_of_zero_is_rejected() => Assert.StartsWith(
         "RequestTimeout is 00:00:00: it must be above 0",
-        Assert.Throws<ArgumentException>(() => new ThreeNodeCluster(requestTimeout: TimeSpan.Zero)).Message, StringComparison.Ordinal);
+        Assert.Throws<ArgumentException>(() => ListNodes.Start(requestTimeout: TimeSpan.Zero)).Message, StringComparison.Ordinal);
 
     /// <summary>Such a leader never steps down, so nothing but the timeout ends its requests.</summary>
     private RaftNode<Arr<string>, string, int> MakeOnlyVoterWithHungStorage()
     {
-        var leader = cluster.Leader;
-        foreach (var follower in cluster.Followers)
-            Assert.IsType<RequestOutcome.Done>(cluster.GetResult(leader.Operators.TryRemoveMember(follower.Id)));
+        var leader = cluster.LeaderNode;
+        foreach (var follower in cluster.FollowerNodes)
+            Assert.IsType<RequestOutcome.Done>(cluster.Await(leader.Operators.TryRemoveMember(follower.Id)));
         cluster.HangStorage(leader);
         return leader;
     }
@@ -132,9 +132,9 @@ public sealed class RequestTimeoutsTests
     /// <summary>Checks that a new request ends neither early nor late, and returns the cause.</summary>
     private string WaitForTimeout(Task request, bool wasSent = false)
     {
-        cluster.AdvanceBy(9_999);
+        cluster.Advance(9.999);
         Assert.False(request.IsCompleted);
-        var failure = cluster.GetException<RaftRequestException>(request, seconds: 0.26);
+        var failure = cluster.AwaitFailure<RaftRequestException>(request, seconds: 0.26);
         var cause = failure.TimeoutCause;
         Assert.Equal(!wasSent, failure.IsRetrySafe);
         Assert.Equal($"The request timed out, and {(wasSent ? "its outcome is unknown" : "has had no effect")}: {cause}", failure.Message);

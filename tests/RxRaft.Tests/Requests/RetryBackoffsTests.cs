@@ -1,3 +1,4 @@
+using System.Linq;
 using System.Reactive.Concurrency;
 
 namespace RxRaft.Tests;
@@ -8,14 +9,14 @@ public sealed class RetryBackoffsTests
     [Fact]
     public void Commands_are_applied_within_milliseconds_after_the_leader_refuses_connections()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
-        foreach (var node in cluster.Followers) cluster.GetResult(node.ProposeAsync("before"));
-        cluster.AdvanceBy(1_000);
-        cluster.Isolate(cluster.Leader);
-        var results = cluster.Followers.Map(node => node.ProposeAsync("lost")).Strict();
-        cluster.AdvanceBy(1);
+        var cluster = ListNodes.StartWithLeader();
+        foreach (var node in cluster.FollowerNodes) cluster.Await(node.ProposeAsync("before"));
+        cluster.Advance(1);
+        cluster.Isolate(cluster.LeaderNode);
+        var results = cluster.FollowerNodes.Select(node => node.ProposeAsync("lost")).ToList();
+        cluster.Advance(0.001);
 
-        cluster.RefuseConnections(cluster.Leader);
+        cluster.RefuseConnections(cluster.LeaderNode);
 
         cluster.RunUntil(() => results.ForAll(result => result.IsCompletedSuccessfully), "both answers", seconds: 0.005);
     }
@@ -31,7 +32,7 @@ public sealed class RetryBackoffsTests
         var backoffs = new RetryBackoffs(
             TimeSpan.FromMilliseconds(50), () =>
                 MonotonicTime.Zero + watch.Elapsed, clock, new TestContinuations(backoff => backoff.Execute()));
-        backoffs.OnStep(ThreeNodeCluster.StartWithLeader().Follower.State);
+        backoffs.OnStep(ListNodes.StartWithLeader().FollowerNode.State);
         clock.AdvanceBy(TimeSpan.FromMilliseconds(leaderKnownFor));
 
         var backoff = backoffs.Wait(default);

@@ -9,7 +9,7 @@ public sealed class ReachabilityMonitorTests
     [Fact]
     public void Member_without_an_address_is_reported_after_two_seconds_and_is_an_alarm_after_a_minute()
     {
-        var state = ThreeNodeCluster.StartWithLeader()[1].State;
+        var state = ListNodes.StartWithLeader()[1].State;
         var transport = new InMemoryNetwork(ClusterConfiguration.Of(1, 2)).Connect(state.Self);
         var (scheduler, inputs) = (new TestScheduler(), new List<Input>());
         using var monitor = new ReachabilityMonitor(transport, () => state).Run(scheduler).Subscribe(inputs.Add);
@@ -25,7 +25,7 @@ public sealed class ReachabilityMonitorTests
     [Fact]
     public void Node_reports_when_it_misses_no_member_any_more()
     {
-        var state = ThreeNodeCluster.StartWithLeader()[1].State;
+        var state = ListNodes.StartWithLeader()[1].State;
         var remaining = ClusterConfiguration.Of(1, 2);
         var transport = new InMemoryNetwork(remaining).Connect(state.Self);
         var (scheduler, inputs) = (new TestScheduler(), new List<Input>());
@@ -41,13 +41,29 @@ public sealed class ReachabilityMonitorTests
     [Fact]
     public void Transport_whose_IsReachable_throws_halts_only_its_node()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
-        var (follower, failure) = (cluster.Follower, new InvalidOperationException("a defect of the transport"));
+        var cluster = ListNodes.StartWithLeader();
+        var failure = new InvalidOperationException("a defect of the transport");
+        cluster.ConfigureNode = node => node with { Transport = new BrokenTransport(node.Transport, failure) };
+        var follower = cluster.Start(cluster.Follower);
 
-        cluster.ReachesOthers = node => node == follower.Id ? throw failure : true;
-        cluster.AdvanceBy(1_000);
+        cluster.AdvanceThroughHalt(seconds: 1);
+        var proposal = cluster.LeaderNode.ProposeAsync("a");
+        cluster.AdvanceThroughHalt(seconds: 1);
 
         Assert.Same(failure, follower.Completion.Exception?.GetBaseException());
-        Assert.Equal(1, cluster.GetResult(cluster.Leader.ProposeAsync("a")));
+        Assert.Equal(1, cluster.Await(proposal));
+    }
+
+    private sealed class BrokenTransport(ITransport transport, Exception failure) : ITransport
+    {
+        public NodeId NodeId => transport.NodeId;
+
+        public IObservable<Seq<Input.Receive>> Received => transport.Received;
+
+        public bool IsKnownNode(NodeId node) => transport.IsKnownNode(node);
+
+        public bool IsReachable(NodeId node) => throw failure;
+
+        public void Send(NodeId to, RaftMessage message) => transport.Send(to, message);
     }
 }

@@ -11,22 +11,22 @@ public sealed class NodeStatesTests
     [Fact]
     public void Initial_state_has_index_0()
     {
-        var cluster = new ThreeNodeCluster();
+        var cluster = ListNodes.Start();
 
-        Assert.Equal((LogIndex.Zero, ListStateMachine.Instance.InitialState), ThreeNodeCluster.GetLatestState(cluster[1]));
+        Assert.Equal((LogIndex.Zero, ListStateMachine.Instance.InitialState), cluster[1].LatestState);
     }
 
     [Fact]
     public void Every_node_publishes_every_committed_state_in_order_with_its_index()
     {
-        var cluster = new ThreeNodeCluster();
-        var statesPerNode = cluster.Nodes.Map(ObserveStates).Strict();
+        var cluster = ListNodes.Start();
+        var statesPerNode = cluster.RunningNodes.Select(ObserveStates).ToList();
         cluster.RunUntil(() => statesPerNode.ForAll(states => states.Count > 0), "all nodes are current");
 
-        cluster.GetResult(Task.WhenAll(Enumerable.Range(0, 20).Select(n => cluster[1].ProposeAsync($"{n}"))));
-        cluster.AdvanceBy(100);
+        cluster.Await(Task.WhenAll(Enumerable.Range(0, 20).Select(n => cluster[1].ProposeAsync($"{n}"))));
+        cluster.Advance(0.1);
 
-        var commitIndex = (int)cluster.Leader.State.CommitIndex.Value;
+        var commitIndex = (int)cluster.LeaderNode.State.CommitIndex.Value;
         Assert.All(statesPerNode, states =>
         {
             Assert.Equal(Enumerable.Range(commitIndex - 19, 20), states.Skip(1).Select(state => (int)state.Index.Value));
@@ -40,30 +40,30 @@ public sealed class NodeStatesTests
     [Fact]
     public void Late_subscriber_gets_the_current_state_and_then_every_later_one()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
-        cluster.GetResult(cluster.Leader.ProposeAsync("a"));
-        cluster.GetResult(cluster.Leader.ProposeAsync("b"));
-        var lastApplied = cluster.Leader.State.LastApplied;
+        var cluster = ListNodes.StartWithLeader();
+        cluster.Await(cluster.LeaderNode.ProposeAsync("a"));
+        cluster.Await(cluster.LeaderNode.ProposeAsync("b"));
+        var lastApplied = cluster.LeaderNode.State.LastApplied;
 
-        var states = ObserveStates(cluster.Leader);
-        cluster.AdvanceBy(1);
+        var states = ObserveStates(cluster.LeaderNode);
+        cluster.Advance(0.001);
         Assert.Equal((lastApplied, Array("a", "b")), Assert.Single(states));
 
-        cluster.GetResult(cluster.Leader.ProposeAsync("c"));
+        cluster.Await(cluster.LeaderNode.ProposeAsync("c"));
         Assert.Equal((lastApplied.Next, Array("a", "b", "c")), states[1]);
     }
 
     [Fact]
     public async Task Restarted_node_does_not_replay_its_history()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
-        var node = cluster.Follower;
-        cluster.GetResult(node.ProposeAsync("a"));
+        var cluster = ListNodes.StartWithLeader();
+        var node = cluster.FollowerNode;
+        cluster.Await(node.ProposeAsync("a"));
         await node.DisposeAsync();
-        cluster.GetResult(cluster.Leader.ProposeAsync("b"));
+        cluster.Await(cluster.LeaderNode.ProposeAsync("b"));
 
         var states = ObserveStates(cluster.Start(node.Id));
-        cluster.AdvanceBy(1_000);
+        cluster.Advance(1);
 
         Assert.Equal(Array("a", "b"), Assert.Single(states).State);
     }
@@ -71,29 +71,29 @@ public sealed class NodeStatesTests
     [Fact]
     public void Node_that_is_cut_off_delivers_nothing_and_waits_longer_than_a_request()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader(requestTimeout: TimeSpan.FromMilliseconds(200));
-        var node = cluster.Follower;
+        var cluster = ListNodes.StartWithLeader(requestTimeout: TimeSpan.FromMilliseconds(200));
+        var node = cluster.FollowerNode;
         cluster.Isolate(node);
-        cluster.GetResult(cluster.Leader.ProposeAsync("a"));
+        cluster.Await(cluster.LeaderNode.ProposeAsync("a"));
 
         var states = ObserveStates(node);
-        cluster.AdvanceBy(1_000);
+        cluster.Advance(1);
         Assert.Empty(states);
 
         cluster.Reconnect(node);
-        cluster.AdvanceBy(1_000);
+        cluster.Advance(1);
         Assert.Equal(Array("a"), Assert.Single(states).State);
     }
 
     [Fact]
     public void Observation_at_a_removed_node_is_rejected()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
-        var (node, error) = (cluster.Leader, default(Exception));
-        cluster.GetResult(node.Operators.TryRemoveMember(node.Id));
+        var cluster = ListNodes.StartWithLeader();
+        var (node, error) = (cluster.LeaderNode, default(Exception));
+        cluster.Await(node.Operators.TryRemoveMember(node.Id));
 
         node.States.Subscribe(_ => { }, failure => error = failure);
-        cluster.AdvanceBy(1_000);
+        cluster.Advance(1);
 
         Assert.Contains("no longer a member", Assert.IsType<RaftRequestException>(error).Message, StringComparison.Ordinal);
     }
@@ -101,21 +101,21 @@ public sealed class NodeStatesTests
     [Fact]
     public void State_is_published_before_its_client_is_answered()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
-        var result = cluster.Leader.ProposeAsync("a");
+        var cluster = ListNodes.StartWithLeader();
+        var result = cluster.LeaderNode.ProposeAsync("a");
 
         var seen = result.ContinueWith(
-            _ => ThreeNodeCluster.GetAppliedCommands(cluster.Leader), TaskContinuationOptions.ExecuteSynchronously);
+            _ => cluster.LeaderNode.AppliedCommands, TaskContinuationOptions.ExecuteSynchronously);
 
-        Assert.Equal(["a"], cluster.GetResult(seen));
+        Assert.Equal(["a"], cluster.Await(seen));
     }
 
     [Fact]
     public async Task States_complete_when_the_node_is_disposed_also_before_the_first_value()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
-        cluster.GetResult(cluster.Leader.ProposeAsync("a"));
-        var (node, completed) = (cluster.Leader, false);
+        var cluster = ListNodes.StartWithLeader();
+        cluster.Await(cluster.LeaderNode.ProposeAsync("a"));
+        var (node, completed) = (cluster.LeaderNode, false);
         using var subscription = node.States.Subscribe(_ => { }, () => completed = true);
 
         await node.DisposeAsync();
@@ -126,9 +126,9 @@ public sealed class NodeStatesTests
     [Fact]
     public async Task Observer_of_a_disposed_node_gets_only_the_end()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
-        var node = cluster.Leader;
-        cluster.GetResult(node.ProposeAsync("a"));
+        var cluster = ListNodes.StartWithLeader();
+        var node = cluster.LeaderNode;
+        cluster.Await(node.ProposeAsync("a"));
         await node.DisposeAsync();
 
         var events = new List<string>();
@@ -140,14 +140,14 @@ public sealed class NodeStatesTests
     [Fact]
     public void Observer_that_throws_is_unsubscribed_and_affects_no_client_or_observer()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
-        var (node, calls) = (cluster.Follower, 0);
+        var cluster = ListNodes.StartWithLeader();
+        var (node, calls) = (cluster.FollowerNode, 0);
         using var faulty = node.States.Where(state => state.Count > 0)
             .Subscribe(_ => throw new InvalidOperationException($"call {++calls}"));
         var states = ObserveStates(node);
 
-        Assert.Equal(1, cluster.GetResult(node.ProposeAsync("a")));
-        Assert.Equal(2, cluster.GetResult(node.ProposeAsync("b")));
+        Assert.Equal(1, cluster.Await(node.ProposeAsync("a")));
+        Assert.Equal(2, cluster.Await(node.ProposeAsync("b")));
 
         Assert.Equal(1, calls);
         Assert.Equal([1, 2], states[^2..].Select(applied => applied.State.Count));
@@ -158,8 +158,8 @@ public sealed class NodeStatesTests
     [InlineData(1, "Leadership Role States StatusChanges Transitions")]
     public void Exception_of_each_observer_is_reported_once(int acceptedValues, string observables)
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
-        var (node, failures) = (cluster.Follower, new List<Reason.ObserverFailed>());
+        var cluster = ListNodes.StartWithLeader();
+        var (node, failures) = (cluster.FollowerNode, new List<Reason.ObserverFailed>());
         ThrowIn(node.ObserveTransitions());
         ThrowIn(node.StatusChanges);
         ThrowIn(node.Leadership);
@@ -169,8 +169,8 @@ public sealed class NodeStatesTests
         ThrowIn(node.States);
         using var log = node.Transitions.Subscribe(step => failures.AddRange(step.Reasons.OfType<Reason.ObserverFailed>()));
 
-        cluster.GetResult(cluster.Leader.Operators.TryTransferLeadership(node.Id));
-        cluster.GetResult(node.ProposeAsync("a"));
+        cluster.Await(cluster.LeaderNode.Operators.TryTransferLeadership(node.Id));
+        cluster.Await(node.ProposeAsync("a"));
 
         Assert.Equal(observables.Split(' '), failures.Select(failure => failure.Observable).Order());
         Assert.All(failures, failure => Assert.Contains("InvalidOperationException: faulty", failure.Exception, StringComparison.Ordinal));
@@ -181,8 +181,8 @@ public sealed class NodeStatesTests
     [Fact]
     public void Halt_is_reported_to_all_observers_even_if_one_has_no_error_handler()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
-        var (node, notified, shouldThrow) = (cluster.Follower, new List<string>(), false);
+        var cluster = ListNodes.StartWithLeader();
+        var (node, notified, shouldThrow) = (cluster.FollowerNode, new List<string>(), false);
         using var faulty = node.UnguardedTransitions.Subscribe(
             _ =>
             {
@@ -195,25 +195,26 @@ public sealed class NodeStatesTests
         cluster.Isolate(node);
         cluster.RunUntil(() => node.State.Role is Role.PreCandidate, "the node has no leader");
         var read = node.ReadAsync(state => state.Count);            // waits for the next attempt, because there is no leader
-        cluster.AdvanceBy(10);
+        cluster.Advance(0.01);
 
         shouldThrow = true;
-        cluster.RunUntil(() => node.Completion.IsFaulted, "the node halts");
+        cluster.AdvanceThroughHalt(seconds: 10);
 
+        Assert.True(node.Completion.IsFaulted);
         Assert.Equal(["transitions", "roles"], notified);
-        cluster.GetException<ObjectDisposedException>(read);
+        cluster.AwaitFailure<ObjectDisposedException>(read);
     }
 
     [Fact]
     public void Failure_of_the_state_machine_reaches_all_observers_of_its_states()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
+        var cluster = ListNodes.StartWithLeader();
         var error = default(Exception);
-        using var withoutErrorHandler = cluster.Leader.States.Subscribe(_ => { });
-        using var withErrorHandler = cluster.Leader.States.Subscribe(_ => { }, failure => error = failure);
+        using var withoutErrorHandler = cluster.LeaderNode.States.Subscribe(_ => { });
+        using var withErrorHandler = cluster.LeaderNode.States.Subscribe(_ => { }, failure => error = failure);
 
-        _ = cluster.Leader.ProposeAsync(ListStateMachine.HaltingCommand);
-        cluster.AdvanceBy(100);
+        _ = cluster.LeaderNode.ProposeAsync(ListStateMachine.HaltingCommand);
+        cluster.AdvanceThroughHalt(seconds: 0.1);
 
         Assert.EndsWith(ListStateMachine.HaltingCommand, error?.Message, StringComparison.Ordinal);
     }
@@ -221,8 +222,8 @@ public sealed class NodeStatesTests
     [Fact]
     public async Task Observer_that_throws_on_completion_does_not_keep_others_from_being_completed()
     {
-        var cluster = ThreeNodeCluster.StartWithLeader();
-        var (node, completed) = (cluster.Follower, 0);
+        var cluster = ListNodes.StartWithLeader();
+        var (node, completed) = (cluster.FollowerNode, 0);
         using var faultyTransitions = node.Transitions.Subscribe(_ => { }, () => throw new InvalidOperationException("observer"));
         using var faultyStates = node.States.Subscribe(_ => { }, () => throw new InvalidOperationException("observer"));
         using var transitions = node.Transitions.Subscribe(_ => { }, () => completed++);
