@@ -7,7 +7,7 @@ namespace RxRaft.Tests;
 
 public sealed class BackupUpgradeTestTests : IDisposable
 {
-    private readonly WalletCluster test = new();
+    private readonly VirtualCluster<Balances, Payment, int> test = Wallets.Start();
     private readonly string path = Path.GetTempFileName();
 
     public BackupUpgradeTestTests() => test.Pay(100, -5, -7);
@@ -15,7 +15,7 @@ public sealed class BackupUpgradeTestTests : IDisposable
     [Fact]
     public async Task Safe_release_returns_the_migrated_state()
     {
-        test.TakeSnapshot();
+        test.TakeSnapshots();
         test.Pay(1, 1);
         await BackUp();
 
@@ -32,7 +32,7 @@ public sealed class BackupUpgradeTestTests : IDisposable
     public Task First_command_is_also_found_if_the_state_is_compared_only_at_intervals()
     {
         test.Pay(test.Main, new string('x', 500_000), 1);
-        test.TakeSnapshot();
+        test.TakeSnapshots();
         test.Pay([.. Enumerable.Range(0, 100).Select(number => 8 - number)]);
 
         return AssertUnsafe(Wallet.Changed, @"""Amount"":-1} at");
@@ -78,7 +78,7 @@ public sealed class BackupUpgradeTestTests : IDisposable
     [Fact]
     public Task Snapshot_that_cannot_be_read_is_found()
     {
-        test.TakeSnapshot();
+        test.TakeSnapshots();
 
         return AssertUnsafe(CreateOtherProgram(), "the new version cannot read the snapshot.*ByAccount");
     }
@@ -88,16 +88,16 @@ public sealed class BackupUpgradeTestTests : IDisposable
     [InlineData(true, 1)]
     public async Task Part_gets_only_its_own_data(bool isInSnapshot, int commandCount)
     {
-        test.TakeSnapshot();
-        test.AddPart();
-        test.Pay(test.Main.GetPart(test.Part!), "Part", 20);
-        if (isInSnapshot) test.TakeSnapshot();
+        test.TakeSnapshots();
+        var part = test.DeployPart(new Wallet());
+        test.Pay(test.Main.GetPart(part), "Part", 20);
+        if (isInSnapshot) test.TakeSnapshots();
         test.Pay(-1);
-        test.Pay(test.Main.GetPart(test.Part!), "Part", -2);
+        test.Pay(test.Main.GetPart(part), "Part", -2);
         await BackUp();
 
-        var result = BackupUpgradeTest.Run(path, test.Part!, new Wallet().AsPart());
-        var violation = Assert.Throws<PropertyViolationException>(() => BackupUpgradeTest.Run(path, test.Part!, Wallet.Changed.AsPart()));
+        var result = BackupUpgradeTest.Run(path, part, new Wallet().AsPart());
+        var violation = Assert.Throws<PropertyViolationException>(() => BackupUpgradeTest.Run(path, part, Wallet.Changed.AsPart()));
 
         Assert.Equal((18, commandCount), (Assert.Single(result.State.ByAccount).Value, result.CommandCount));
         Assert.Contains(":-2}", violation.Message, StringComparison.Ordinal);
@@ -107,16 +107,15 @@ public sealed class BackupUpgradeTestTests : IDisposable
     public async Task Part_that_is_younger_than_the_snapshot_gets_the_clock_of_the_cluster()
     {
         test.Pay(1);
-        test.TakeSnapshot();
-        test.Part = new Wallet { GetAmount = (_, context) => (int)context.ElapsedTime.TotalMilliseconds }.AsPart();
-        test.RestartAll(new Wallet());
-        var part = test.Main.GetPart(test.Part);
-        test.Pay(part, "Time", 0);
+        test.TakeSnapshots();
+        var part = test.DeployPart(new Wallet { GetAmount = (_, context) => (int)context.ElapsedTime.TotalMilliseconds });
+        var node = test.Main.GetPart(part);
+        test.Pay(node, "Time", 0);
         await BackUp();
 
-        var result = BackupUpgradeTest.Run(path, test.Part, test.Part);
+        var result = BackupUpgradeTest.Run(path, part, part);
 
-        Assert.Equal(part.LatestState.State.ByAccount["Time"], result.State.ByAccount["Time"]);
+        Assert.Equal(node.LatestState.State.ByAccount["Time"], result.State.ByAccount["Time"]);
     }
 
     [Fact]

@@ -8,7 +8,7 @@ namespace RxRaft.Tests;
 
 public sealed class ReplayCheckTests : IDisposable
 {
-    private readonly WalletCluster test = new();
+    private readonly VirtualCluster<Balances, Payment, int> test = Wallets.Start();
 
     public ReplayCheckTests() => test.Pay(100, -5);
 
@@ -17,7 +17,7 @@ public sealed class ReplayCheckTests : IDisposable
     [Fact]
     public void Changed_rule_is_noticed_after_all_nodes_were_stopped()
     {
-        test.RestartAll(Wallet.Changed);
+        test.Deploy(Wallet.Changed);
 
         Assert.Equal([S1, S2, S3], test.Stopped);
         Assert.Matches("the main state machine another state.*the release that it ran before", Alarm);
@@ -27,7 +27,7 @@ public sealed class ReplayCheckTests : IDisposable
     [Fact]
     public void Changed_rule_stops_only_the_first_node_of_a_rollout()
     {
-        test.Restart(Wallet.Changed, S3);
+        test.Deploy(Wallet.Changed, S3);
         test.Pay(-5);
 
         Assert.Equal([S3], test.Stopped);
@@ -37,7 +37,7 @@ public sealed class ReplayCheckTests : IDisposable
     [Fact]
     public void Difference_without_proof_raises_an_alarm_for_an_hour_and_the_node_serves()
     {
-        test.RestartAll(new Wallet { Compare = state => state with { ByAccount = state.ByAccount.Remove("Acme") } });
+        test.Deploy(new Wallet { Compare = state => state with { ByAccount = state.ByAccount.Remove("Acme") } });
         test.Pay(-5);
 
         Assert.Equal((90, AlarmKind.ReplayDiffers), (test.ReadBalance(), Assert.Single(test.Main.Status.Alarms).Kind));
@@ -48,11 +48,10 @@ public sealed class ReplayCheckTests : IDisposable
     [Fact]
     public void Changed_rule_of_a_part_is_noticed()
     {
-        test.AddPart();
-        test.Pay(test.Main.GetPart(test.Part!), "Acme", 100, -5);
+        var part = test.DeployPart(new Wallet());
+        test.Pay(test.Main.GetPart(part), "Acme", 100, -5);
 
-        test.Part = Wallet.Changed.AsPart();
-        test.RestartAll(new Wallet());
+        test.DeployPart(Wallet.Changed);
 
         Assert.Contains("the part 'wallet' another state", Alarm, StringComparison.Ordinal);
     }
@@ -60,10 +59,10 @@ public sealed class ReplayCheckTests : IDisposable
     [Fact]
     public void Changed_rule_is_noticed_after_a_snapshot()
     {
-        test.TakeSnapshot();
+        test.TakeSnapshots();
         test.Pay(-5);
 
-        test.Restart(Wallet.Changed, S1);
+        test.Deploy(Wallet.Changed, S1);
 
         Assert.Equal([S1], test.Stopped);
     }
@@ -71,8 +70,8 @@ public sealed class ReplayCheckTests : IDisposable
     [Fact]
     public void Another_restart_does_not_accept_the_other_state()
     {
-        test.RestartAll(Wallet.Changed);
-        test.RestartAll(Wallet.Changed);
+        test.Deploy(Wallet.Changed);
+        test.Deploy(Wallet.Changed);
 
         Assert.Equal([S1, S2, S3], test.Stopped);
     }
@@ -82,10 +81,10 @@ public sealed class ReplayCheckTests : IDisposable
     [InlineData(2)]
     public void Previous_release_brings_the_state_back_although_a_snapshot_or_a_level_was_due(int level)
     {
-        test.Configure = settings => settings with { Snapshots = new() { Entries = 1, TrailingEntries = 0 } };
-        test.RestartAll(new Wallet { GetAmount = Wallet.Changed.GetAmount, Levels = (1, level) });
+        test.ConfigureNode = node => node with { Protocol = node.Protocol with { Snapshots = new() { Entries = 1, TrailingEntries = 0 } } };
+        test.Deploy(new Wallet { GetAmount = Wallet.Changed.GetAmount, Levels = (1, level) });
 
-        test.RestartAll(new Wallet());
+        test.Deploy(new Wallet());
 
         Assert.Empty(test.Stopped);
         Assert.Equal(95, test.ReadBalance());
@@ -94,11 +93,11 @@ public sealed class ReplayCheckTests : IDisposable
     [Fact]
     public void One_start_without_the_check_accepts_the_other_state()
     {
-        test.Configure = settings => settings with { CheckReplay = false };
-        test.RestartAll(Wallet.Changed);
+        test.ConfigureNode = node => node with { Protocol = node.Protocol with { CheckReplay = false } };
+        test.Deploy(Wallet.Changed);
 
-        test.Configure = settings => settings;
-        test.RestartAll(Wallet.Changed);
+        test.ConfigureNode = node => node;
+        test.Deploy(Wallet.Changed);
 
         Assert.Empty(test.Stopped);
         Assert.Equal(105, test.ReadBalance());

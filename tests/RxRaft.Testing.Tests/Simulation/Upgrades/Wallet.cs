@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Linq;
 
 namespace RxRaft.Tests;
 
@@ -39,4 +40,42 @@ internal sealed class Wallet : JsonStateMachine<Balances, Payment, int>
     }
 
     public RaftPart<Balances, Payment, int> AsPart(string name = "wallet") => new(name, this);
+}
+
+/// <summary>What tests do with three nodes that have the default settings and a <see cref="Wallet"/>.</summary>
+internal static class Wallets
+{
+    public static VirtualCluster<Balances, Payment, int> Start()
+    {
+        var options = VirtualCluster.Defaults with { Protocol = ProtocolOptions.Default };
+        var cluster = new VirtualCluster<Balances, Payment, int>(options, new Wallet(), VirtualCluster.AcceptAnyState<Balances>());
+        cluster.Advance(6);
+        return cluster;
+    }
+
+    extension(VirtualCluster<Balances, Payment, int> test)
+    {
+        public RaftNode<Balances, Payment, int> Main => test[1];
+
+        public NodeId[] Stopped => [.. test.Cluster.Nodes.Where(node => test.Cluster.GetState(node).HasAlarm(AlarmKind.ApplyStopped))];
+
+        public int ReadBalance() => test.Cluster.Await(test.Main.ReadAsync(state => state.ByAccount["Acme"]));
+
+        public void Pay(params int[] amounts) => test.Pay(test.Main, "Acme", amounts);
+
+        public void Pay(RaftNode<Balances, Payment, int> node, string account, params int[] amounts)
+        {
+            foreach (var amount in amounts) test.Await(node.ProposeAsync(new(account, amount)));
+            test.Advance(1.2);
+        }
+
+        /// <summary>Restarts all nodes with a release of the wallet as their only part.</summary>
+        public RaftPart<Balances, Payment, int> DeployPart(Wallet release)
+        {
+            var part = release.AsPart();
+            test.ConfigureNode = node => node with { Parts = [part] };
+            test.Deploy(new Wallet());
+            return part;
+        }
+    }
 }
