@@ -20,13 +20,13 @@ public sealed class FailureTests
         var holder = group.AddProcess(clockRate: 0.97);
         var lost = group.Await(holder.Acquire()).HandleLostToken;
         var next = group.AddProcess().Acquire();
-        group.RunFor(Seconds(3));
+        group.Advance(3);
 
         (holder.LosesCommands, holder.LosesReplies) = (losesCommands, losesReplies);
 
-        Assert.True(group.RunUntil(() => lost.IsCancellationRequested, Expiry));
-        Assert.False(group.RunUntil(() => next.IsCompleted, Seconds(0.5)));          // the time that the holder has to stop
-        group.Await(next, maxSeconds: losesCommands ? 1.5 : 10.3);
+        Assert.True(group.Cluster.TryRunUntil(_ => lost.IsCancellationRequested, Expiry));
+        Assert.False(group.Cluster.TryRunUntil(_ => next.IsCompleted, Seconds(0.5)));          // the time that the holder has to stop
+        group.Await(next, seconds: losesCommands ? 1.5 : 10.3);
     }
 
     [Fact]
@@ -36,12 +36,12 @@ public sealed class FailureTests
         var holder = group.AddProcess();
         group.Await(holder.Acquire("b"));       // opens the lease
         holder.ReplyDelay = Seconds(2.5);
-        var lost = group.Await(holder.Acquire(), maxSeconds: 3).HandleLostToken;
-        group.RunFor(Seconds(5));
+        var lost = group.Await(holder.Acquire(), seconds: 3).HandleLostToken;
+        group.Advance(5);
 
         holder.LosesCommands = true;
 
-        group.Await(group.AddProcess().Acquire(), maxSeconds: 10.3);
+        group.Await(group.AddProcess().Acquire(), seconds: 10.3);
         Assert.True(lost.IsCancellationRequested);
     }
 
@@ -56,9 +56,9 @@ public sealed class FailureTests
 
         holder.Pause(Seconds(15));
         other.Pause(Seconds(15));
-        group.RunFor(Seconds(14.99));
+        group.Advance(14.99);
         Assert.Equal((true, false), (lost.IsCancellationRequested, lostByTimer.IsCancellationRequested));
-        group.RunFor(Seconds(0.011));
+        group.Advance(0.011);
 
         Assert.True(lostByTimer.IsCancellationRequested);
     }
@@ -69,13 +69,13 @@ public sealed class FailureTests
         using var group = new SimulatedLocks();
         var (holder, waiter) = (group.AddProcess(), group.AddProcess());
         var (first, attempt) = (group.Await(holder.Acquire()), waiter.Acquire());
-        group.RunFor(Seconds(1));
+        group.Advance(1);
 
         waiter.Pause(Seconds(15));
         group.Await(holder.Release(first));
-        var second = group.Await(holder.Acquire(), maxSeconds: 11);
+        var second = group.Await(holder.Acquire(), seconds: 11);
 
-        Assert.False(group.RunUntil(() => attempt.IsCompleted, Seconds(10)));
+        Assert.False(group.Cluster.TryRunUntil(_ => attempt.IsCompleted, Seconds(10)));
         group.Await(holder.Release(second));
         Assert.True(group.Await(attempt).FencingToken > second.FencingToken);
     }
@@ -91,9 +91,9 @@ public sealed class FailureTests
 
         process.Pause(Seconds(6));
 
-        var handle = group.Await(attempt, maxSeconds: 9)!;
+        var handle = group.Await(attempt, seconds: 9)!;
         process.LosesCommands = true;
-        Assert.False(group.RunUntil(() => handle.HandleLostToken.IsCancellationRequested, Seconds(4)));
+        Assert.False(group.Cluster.TryRunUntil(_ => handle.HandleLostToken.IsCancellationRequested, Seconds(4)));
     }
 
     [Fact]
@@ -107,8 +107,8 @@ public sealed class FailureTests
 
         process.Pause(Seconds(9.5));
 
-        Assert.Throws<RaftRequestException>(() => group.Await(brief, maxSeconds: 11));
-        Assert.False(group.Await(patient, maxSeconds: 2).HandleLostToken.IsCancellationRequested);
+        Assert.Throws<RaftRequestException>(() => group.Await(brief, seconds: 11));
+        Assert.False(group.Await(patient, seconds: 2).HandleLostToken.IsCancellationRequested);
     }
 
     [Fact]
@@ -117,11 +117,11 @@ public sealed class FailureTests
         using var group = new SimulatedLocks();
         var crashing = Enumerable.Range(0, 4).Select(_ => group.AddProcess()).ToList();
         crashing.ForEach(process => process.Acquire());
-        group.RunFor(Seconds(2));
+        group.Advance(2);
 
         crashing.ForEach(process => process.Crash());
 
-        group.Await(group.AddProcess().Acquire(), maxSeconds: 10.3);
+        group.Await(group.AddProcess().Acquire(), seconds: 10.3);
     }
 
     [Theory]
@@ -131,12 +131,12 @@ public sealed class FailureTests
         using var group = new SimulatedLocks();
         var holder = group.AddProcess();
         group.Await(holder.Acquire());
-        group.RunFor(Seconds(2));
+        group.Advance(2);
         var (leader, start) = (group.Leader, group.Cluster.Now);
 
         // No process sends commands now. A node that restarts forgets how long ago the last one was.
         holder.Crash();
-        group.RunFor(Seconds(leaderCrash));
+        group.Advance(leaderCrash);
         group.Cluster.Crash(leader);
         foreach (var follower in group.Cluster.RunningNodes.Where(_ => followersRestart))
         {
@@ -144,7 +144,7 @@ public sealed class FailureTests
             group.Cluster.Restart(follower);
         }
 
-        Assert.True(group.RunUntil(() => group.Latest.State.Requests.IsEmpty, Seconds(20)));
+        Assert.True(group.Cluster.TryRunUntil(_ => group.Latest.State.Requests.IsEmpty, Seconds(20)));
         Assert.InRange(group.Cluster.Now - start, Seconds(9.3), Expiry + Seconds(1));
     }
 
@@ -154,12 +154,12 @@ public sealed class FailureTests
     {
         using var group = new SimulatedLocks();
         var handle = group.Await(group.AddProcess().Acquire());
-        group.RunFor(Seconds(2 + phase));
+        group.Advance(2 + phase);
 
         foreach (var node in group.Cluster.Nodes) group.Cluster.Crash(node);
-        group.RunFor(Seconds(7.2));
+        group.Advance(7.2);
         foreach (var node in group.Cluster.Nodes) group.Cluster.Restart(node);
-        group.RunFor(Expiry * 2);
+        group.Cluster.RunFor(Expiry * 2);
 
         Assert.False(handle.HandleLostToken.IsCancellationRequested);
     }
@@ -169,11 +169,11 @@ public sealed class FailureTests
     {
         using var group = new SimulatedLocks();
         group.Cluster.Crash(group.Leader);
-        group.RunFor(Seconds(2));
+        group.Advance(2);
 
         var handle = group.Await(group.AddProcess().Acquire());
 
-        Assert.Equal(group.Cluster[group.Leader].Status.Term.Value * 1_000 + 1, (ulong)handle.FencingToken);
+        Assert.Equal(group.LeaderNode.Status.Term.Value * 1_000 + 1, (ulong)handle.FencingToken);
     }
 
     [Fact]
@@ -182,10 +182,10 @@ public sealed class FailureTests
         using var group = new SimulatedLocks();
         var handle = group.Await(group.AddProcess().Acquire());
         group.AddProcess().Acquire();
-        group.RunFor(Expiry * 1.1);
+        group.Cluster.RunFor(Expiry * 1.1);
         var idle = group.Latest.State;
 
-        group.RunFor(Expiry * 2);
+        group.Cluster.RunFor(Expiry * 2);
 
         Assert.Same(idle, group.Latest.State);
         Assert.False(handle.HandleLostToken.IsCancellationRequested);
@@ -206,9 +206,9 @@ public sealed class FailureTests
 
         cancellation.Cancel();
 
-        Assert.True(group.RunUntil(() => group.Latest.State.Requests.Count == 2, Seconds(2.1)));
+        Assert.True(group.Cluster.TryRunUntil(_ => group.Latest.State.Requests.Count == 2, Seconds(2.1)));
         Assert.ThrowsAny<OperationCanceledException>(() => group.Await(attempt));
-        group.RunFor(Seconds(1));
+        group.Advance(1);
         Assert.NotNull(group.Await(group.AddProcess().TryAcquire()));
         Assert.False(kept.HandleLostToken.IsCancellationRequested);
     }
@@ -223,8 +223,8 @@ public sealed class FailureTests
 
         _ = process.Release(released);
 
-        group.Await(group.AddProcess().Acquire("a"), maxSeconds: 0.6);
-        group.RunFor(Expiry * 2);
+        group.Await(group.AddProcess().Acquire("a"), seconds: 0.6);
+        group.Cluster.RunFor(Expiry * 2);
         Assert.False(kept.HandleLostToken.IsCancellationRequested);
     }
 
@@ -236,11 +236,11 @@ public sealed class FailureTests
         process.RequestTimeout = 2 * Expiry;
         process.ExtraReplyDelay = command => Seconds(command is LockCommand.Acquire ? 15 : 0);
         var attempt = process.TryAcquire();
-        group.RunFor(Seconds(1));       // a renewal brings the grant
+        group.Advance(1);       // a renewal brings the grant
 
         process.LosesCommands = true;
 
-        Assert.Throws<RaftRequestException>(() => group.Await(attempt, maxSeconds: 16));
+        Assert.Throws<RaftRequestException>(() => group.Await(attempt, seconds: 16));
     }
 
     [Fact]
@@ -249,14 +249,14 @@ public sealed class FailureTests
         using var group = new SimulatedLocks();
         var (holder, waiter) = (group.AddProcess(), group.AddProcess());
         var (first, attempt) = (group.Await(holder.Acquire()), waiter.Acquire());
-        group.RunFor(Seconds(1));
+        group.Advance(1);
         waiter.LosesCommands = true;
-        group.RunFor(Expiry * 1.1);
+        group.Cluster.RunFor(Expiry * 1.1);
         Assert.Single(group.Latest.State.Requests);
 
         waiter.LosesCommands = false;
 
-        Assert.True(group.RunUntil(() => group.Latest.State.Requests.Count == 2, Seconds(3.1)));
+        Assert.True(group.Cluster.TryRunUntil(_ => group.Latest.State.Requests.Count == 2, Seconds(3.1)));
         group.Await(holder.Release(first));
         group.Await(attempt);
     }
@@ -270,12 +270,12 @@ public sealed class FailureTests
         var revoke = new LeaseCommand.Revoke(group.Latest.State.Requests.Values.Single(one => one.Token == revoked.FencingToken).Key);
         var next = group.AddProcess().Acquire("a");
 
-        _ = group.Cluster.GetNode<LockTable, LockCommand, LockResult>(group.Leader).ProposeAsync(new LockCommand.ForLeases(revoke));
+        _ = group.LeaderNode.ProposeAsync(new LockCommand.ForLeases(revoke));
 
-        Assert.True(group.RunUntil(() => revoked.HandleLostToken.IsCancellationRequested, Seconds(0.6)));
-        Assert.False(group.RunUntil(() => next.IsCompleted, Seconds(8.9)));
+        Assert.True(group.Cluster.TryRunUntil(_ => revoked.HandleLostToken.IsCancellationRequested, Seconds(0.6)));
+        Assert.False(group.Cluster.TryRunUntil(_ => next.IsCompleted, Seconds(8.9)));
         group.Await(next);
-        group.RunFor(Expiry * 2);
+        group.Cluster.RunFor(Expiry * 2);
         Assert.False(kept.HandleLostToken.IsCancellationRequested);
     }
 
@@ -287,7 +287,7 @@ public sealed class FailureTests
         var (released, kept) = (group.Await(process.Acquire("a")), group.Await(process.Acquire("b")));
         process.CommandDelay = command => Seconds(command is LockCommand.Release ? 1_000 : 0);
 
-        group.Await(Task.WhenAll(process.Release(released), group.AddProcess().Acquire("a")), maxSeconds: 10.3);
+        group.Await(Task.WhenAll(process.Release(released), group.AddProcess().Acquire("a")), seconds: 10.3);
 
         Assert.False(kept.HandleLostToken.IsCancellationRequested);
     }
@@ -300,10 +300,10 @@ public sealed class FailureTests
         var handle = group.Await(process.Acquire());
 
         process.LosesCommands = true;
-        group.Await(process.Release(handle), maxSeconds: 3.1);
+        group.Await(process.Release(handle), seconds: 3.1);
         process.LosesCommands = false;
 
-        group.Await(group.AddProcess().Acquire(), maxSeconds: 3.5);
+        group.Await(group.AddProcess().Acquire(), seconds: 3.5);
     }
 
     [Theory]
@@ -315,12 +315,12 @@ public sealed class FailureTests
         var handle = group.Await(process.Acquire("a"));
         var lost = group.Await(process.Acquire("b")).HandleLostToken;
         (process.LosesCommands, process.RequestTimeout) = (true, 10 * Expiry);
-        group.RunFor(Seconds(secondsAfterCut));
+        group.Advance(secondsAfterCut);
 
         var release = process.Release(handle);
 
-        Assert.True(group.RunUntil(() => release.IsCompleted || lost.IsCancellationRequested, Expiry));
-        Assert.True(group.RunUntil(() => release.IsCompleted && lost.IsCancellationRequested, Seconds(0.001)));
+        Assert.True(group.Cluster.TryRunUntil(_ => release.IsCompleted || lost.IsCancellationRequested, Expiry));
+        Assert.True(group.Cluster.TryRunUntil(_ => release.IsCompleted && lost.IsCancellationRequested, Seconds(0.001)));
     }
 
     [Fact]
@@ -337,7 +337,7 @@ public sealed class FailureTests
         handles[0].HandleLostToken.Register(() => disposedAtOnce = handles.Count(handle => process.Release(handle).IsCompleted));
 
         process.LosesCommands = true;
-        group.RunFor(Expiry);
+        group.Cluster.RunFor(Expiry);
 
         Assert.Equal(handles.Length, disposedAtOnce);
     }
@@ -349,11 +349,11 @@ public sealed class FailureTests
         var process = group.AddProcess();
         var lost = group.Await(process.Acquire()).HandleLostToken;
         var waiter = process.Acquire(cancellationToken: lost);
-        group.RunFor(Seconds(1));
+        group.Advance(1);
 
         process.LosesCommands = true;
 
-        Assert.True(group.RunUntil(() => lost.IsCancellationRequested, Expiry));
+        Assert.True(group.Cluster.TryRunUntil(_ => lost.IsCancellationRequested, Expiry));
         Assert.True(waiter.IsCanceled);
     }
 
@@ -382,7 +382,7 @@ public sealed class FailureTests
         process.Locks.Dispose();
 
         group.Await(earlier);
-        group.RunFor(Seconds(1));
+        group.Advance(1);
         group.Await(process.Release(second));
     }
 
@@ -420,11 +420,11 @@ public sealed class FailureTests
         process.LosesReplies = true;
         var (brief, patient) = (process.TryAcquire(), process.Acquire());
 
-        Assert.Throws<RaftRequestException>(() => group.Await(brief, maxSeconds: 5));
-        group.RunFor(Seconds(30));
+        Assert.Throws<RaftRequestException>(() => group.Await(brief, seconds: 5));
+        group.Advance(30);
         process.LosesReplies = false;
 
-        group.Await(patient, maxSeconds: 5);
+        group.Await(patient, seconds: 5);
         Assert.Single(group.Latest.State.Requests);
     }
 
@@ -440,7 +440,7 @@ public sealed class FailureTests
         process.Acquire();
 
         process.LosesCommands = true;
-        group.RunFor(Expiry * 2);
+        group.Cluster.RunFor(Expiry * 2);
 
         collector.RecordObservableInstruments();
         Assert.Equal(expected, collector.LastMeasurement?.Value);
@@ -452,10 +452,10 @@ public sealed class FailureTests
         using var group = new SimulatedLocks();
         var process = group.AddProcess();
         group.Await(process.Release(group.Await(process.Acquire())));
-        Assert.True(group.RunUntil(() => group.Latest.State.Leases.Entries.IsEmpty, Expiry));
+        Assert.True(group.Cluster.TryRunUntil(_ => group.Latest.State.Leases.Entries.IsEmpty, Expiry));
         var idle = group.Latest.State;
 
-        group.RunFor(Expiry * 3);
+        group.Cluster.RunFor(Expiry * 3);
 
         Assert.Same(idle, group.Latest.State);              // each command makes a new one
         Assert.NotNull(group.Await(process.TryAcquire()));
@@ -485,7 +485,7 @@ public sealed class FailureTests
                 attempts[i] = processes[i].Acquire();
             }
 
-            group.RunUntil(RecordOnlyHolder, random.NextBetween(TimeSpan.Zero, Seconds(1)));
+            group.Cluster.TryRunUntil(_ => RecordOnlyHolder(), random.NextBetween(TimeSpan.Zero, Seconds(1)));
         }
 
         Assert.True(tokens.Count >= 10, $"only {tokens.Count} holders, seed {seed}");

@@ -36,7 +36,7 @@ public sealed class ProviderTests
         group.Await(process.Release(handle));
 
         Assert.True(process.Release(handle).IsCompletedSuccessfully);
-        group.RunFor(Expiry * 2);
+        group.Cluster.RunFor(Expiry * 2);
         Assert.False(lost.IsCancellationRequested);
         Assert.Throws<ObjectDisposedException>(() => handle.HandleLostToken);
     }
@@ -51,7 +51,7 @@ public sealed class ProviderTests
         var (tried, required) = (process.TryAcquire(timeout: Seconds(2)), process.Acquire(timeout: Seconds(2)));
         var cancelled = process.Acquire(cancellationToken: cancellation.Token);
 
-        Assert.False(group.RunUntil(() => tried.IsCompleted || required.IsCompleted, Seconds(1.99)));
+        Assert.False(group.Cluster.TryRunUntil(_ => tried.IsCompleted || required.IsCompleted, Seconds(1.99)));
         cancellation.Cancel();
 
         Assert.Null(group.Await(tried));
@@ -67,12 +67,12 @@ public sealed class ProviderTests
         var turns = Enumerable.Range(0, 5).Select(_ => group.AddProcess()).Reverse().Select(process =>
         {
             var attempt = process.Acquire();
-            group.RunFor(Seconds(0.1));
+            group.Advance(0.1);
             return (Process: process, Attempt: attempt);
         }).ToList();
-        group.RunFor(Expiry * 3);
+        group.Cluster.RunFor(Expiry * 3);
 
-        foreach (var (process, attempt) in turns) group.Await(process.Release(group.Await(attempt, maxSeconds: 0.1)));
+        foreach (var (process, attempt) in turns) group.Await(process.Release(group.Await(attempt, seconds: 0.1)));
         Assert.Empty(group.Latest.State.Queues);
     }
 
@@ -84,14 +84,14 @@ public sealed class ProviderTests
         var shared = process.Locks.CreateReaderWriterLock("a");
         var readers = Enumerable.Range(0, 2).Select(_ => group.Await(process.Track(shared.AcquireReadLockAsync()))).ToList();
         var writer = process.Track(shared.AcquireWriteLockAsync());
-        group.RunFor(Seconds(0.1));
+        group.Advance(0.1);
         var lateReaders = Task.WhenAll(process.Track(shared.AcquireReadLockAsync()), process.Track(shared.AcquireReadLockAsync()));
 
         group.Await(process.Release(readers[0]));
-        Assert.False(group.RunUntil(() => writer.IsCompleted, Seconds(1)));
+        Assert.False(group.Cluster.TryRunUntil(_ => writer.IsCompleted, Seconds(1)));
         group.Await(process.Release(readers[1]));
         group.Await(writer);
-        Assert.False(group.RunUntil(() => lateReaders.IsCompleted, Seconds(1)));
+        Assert.False(group.Cluster.TryRunUntil(_ => lateReaders.IsCompleted, Seconds(1)));
         group.Await(process.Release(group.Await(writer)));
         group.Await(lateReaders);
     }
@@ -104,10 +104,10 @@ public sealed class ProviderTests
         group.Await(process.Acquire("pool"));
         var attempts = Enumerable.Range(0, 5).Select(_ => process.Track(process.Locks.CreateSemaphore("pool", 3).AcquireAsync())).ToList();
 
-        group.RunFor(Seconds(1));
+        group.Advance(1);
         Assert.Equal(3, attempts.Count(attempt => attempt.IsCompleted));
         group.Await(process.Release(group.Await(attempts.First(attempt => attempt.IsCompleted))));
-        group.RunFor(Seconds(1));
+        group.Advance(1);
         Assert.Equal(4, attempts.Count(attempt => attempt.IsCompleted));
 
         var failure = Assert.Throws<InvalidOperationException>(
@@ -123,7 +123,7 @@ public sealed class ProviderTests
         using var group = new SimulatedLocks();
         var process = group.AddProcess();
         var (handle, waiter) = (group.Await(process.Acquire()), process.Acquire());
-        group.RunFor(Seconds(1));
+        group.Advance(1);
 
         process.Locks.Dispose();
 
@@ -174,7 +174,7 @@ public sealed class ProviderTests
         GC.Collect();
         GC.WaitForPendingFinalizers();
 
-        Assert.Null(group.Await(group.AddProcess().TryAcquire(timeout: 2 * Expiry), maxSeconds: 21));
+        Assert.Null(group.Await(group.AddProcess().TryAcquire(timeout: 2 * Expiry), seconds: 21));
         Assert.False(lost.IsCancellationRequested);
     }
 

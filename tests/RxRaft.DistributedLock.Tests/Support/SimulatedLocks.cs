@@ -2,37 +2,36 @@ using System.Collections.Generic;
 using System.Diagnostics.Metrics;
 using System.Linq;
 using System.Reactive.Concurrency;
-using System.Reactive.Linq;
 using System.Threading;
-using System.Threading.Tasks;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Reactive.Testing;
 
 namespace RxRaft.DistributedLock;
 
 /// <summary>Three simulated nodes with the real state machine and expiry, and processes with the real provider, in virtual time.</summary>
 /// <remarks>While time runs, it checks that the group still has every lock that a process believes it holds.</remarks>
-internal sealed class SimulatedLocks : IDisposable
+internal sealed class SimulatedLocks : VirtualCluster<LockTable, LockCommand, LockResult>
 {
     public static readonly TimeSpan Expiry = TimeSpan.FromSeconds(10);
 
-    private readonly SingleThreadScheduler scheduler = new();
-    private readonly StateMachineCluster<LockTable, LockCommand, LockResult> nodes;
     private readonly List<SimulatedProcess> processes = [];
 
     public SimulatedLocks(ulong seed = 1, IMeterFactory? meterFactory = null)
+        : base(Defaults with { Seed = seed }, LockStateMachine.Instance, TableComparer, new SingleThreadScheduler())
     {
         Metrics = new(meterFactory, NullLoggerFactory.Instance);
+        MaxWaitSeconds = 1;
 
         // With the context of xunit, continuations would leave this thread.
         SynchronizationContext.SetSynchronizationContext(null);
-        nodes = new(SimulatedClusterOptions.Create(nodes: 3, seed), LockStateMachine.Instance, scheduler, TableComparer);
-        Cluster.Events.OfType<SimulationEvent.Started>().Select(started => nodes[started.Node]).Subscribe(node =>
+        StartedNodes.Subscribe(node =>
         {
-            Monitors[node.Id] = new(LockStateMachine.Instance, scheduler);
+            Monitors[node.Id] = new(LockStateMachine.Instance, Scheduler);
             Monitors[node.Id].Start(node);
             node.States.WithIndex().Subscribe(applied => Latest = applied.Index > Latest.Index ? applied : Latest, _ => { });
         });
-        nodes.StartAndAwaitLeader();
+        Scheduler.SchedulePeriodic(TimeSpan.FromMilliseconds(1), CheckHeldLocks);
+        AwaitLeader();
     }
 
     public static IEqualityComparer<LockTable> TableComparer { get; } = EqualityComparer<LockTable>.Create(
@@ -45,10 +44,6 @@ internal sealed class SimulatedLocks : IDisposable
 
     public LockMetrics Metrics { get; }
 
-    public SimulatedCluster Cluster => nodes.Cluster;
-
-    public NodeId Leader => nodes.Leader;
-
     /// <summary>The newest state that any node has applied.</summary>
     public (LogIndex Index, LockTable State) Latest { get; private set; } = (LogIndex.Zero, LockTable.Empty);
 
@@ -57,57 +52,36 @@ internal sealed class SimulatedLocks : IDisposable
     /// <param name="clockRate">Nodes have rates from 0.98 to 1.02, so 0.97 is the slowest within the bound.</param>
     public SimulatedProcess AddProcess(double clockRate = 1)
     {
-        processes.Add(new(this, new(processes.Count, 0, 0, new byte[8]), new(new DriftingScheduler(scheduler, clockRate))));
+        processes.Add(new(this, new(processes.Count, 0, 0, new byte[8]), new(new DriftingScheduler(Scheduler, clockRate))));
         return processes[^1];
     }
 
-    public void RunFor(TimeSpan duration) => RunUntil(() => false, duration);
-
-    /// <summary>Runs until a task has completed, and returns its result.</summary>
-    public T Await<T>(Task<T> task, double maxSeconds = 1)
+    public override void Dispose()
     {
-        Await((Task)task, maxSeconds);
-        return task.Result;
+        base.Dispose();
+        Assert.Null(((SingleThreadScheduler)Scheduler).CallFromOtherThread);
     }
 
-    public void Await(Task task, double maxSeconds = 1)
+    private void CheckHeldLocks()
     {
-        Assert.True(RunUntil(() => task.IsCompleted, Seconds(maxSeconds)), $"no result within {maxSeconds} s, seed {Cluster.Seed}");
-        task.GetAwaiter().GetResult();
-    }
-
-    public bool RunUntil(Func<bool> condition, TimeSpan limit) => Cluster.TryRunUntil(_ =>
-    {
-        foreach (var process in processes)
+        foreach (var handle in processes.SelectMany(process => process.GetValidHandles()))
         {
-            foreach (var handle in process.GetValidHandles())
-            {
-                if (!Latest.State.Requests.Values.Any(request => request.Token == handle.FencingToken))
-                    Assert.Fail($"At {Cluster.Now}, the group has freed the lock with token {handle.FencingToken}, seed {Cluster.Seed}");
-            }
+            if (!Latest.State.Requests.Values.Any(request => request.Token == handle.FencingToken))
+                Assert.Fail($"At {Cluster.Now}, the group has freed the lock with token {handle.FencingToken}, seed {Cluster.Seed}");
         }
-
-        return condition();
-    }, limit);
-
-    public void Dispose()
-    {
-        nodes.Dispose();
-        Assert.Null(scheduler.CallFromOtherThread);
     }
 
     private static bool AreEqual(LeaseEntry one, LeaseEntry other) =>
         one.Claims.SequenceEqual(other.Claims) && one with { Claims = other.Claims } == other;
 
     /// <summary>Code that leaves the thread of the test would make its result depend on chance.</summary>
-    private sealed class SingleThreadScheduler : HistoricalScheduler
+    private sealed class SingleThreadScheduler : TestScheduler
     {
         private readonly Thread thread = Thread.CurrentThread;
 
         public string? CallFromOtherThread { get; private set; }
 
-        public override IDisposable ScheduleAbsolute<TState>(
-            TState state, DateTimeOffset dueTime, Func<IScheduler, TState, IDisposable> action)
+        public override IDisposable ScheduleAbsolute<TState>(TState state, long dueTime, Func<IScheduler, TState, IDisposable> action)
         {
             if (Thread.CurrentThread != thread) CallFromOtherThread = Environment.StackTrace;
             return base.ScheduleAbsolute(state, dueTime, action);

@@ -82,9 +82,7 @@ internal sealed class SimulatedProcess
 
     private Task<LockResult> ProposeAsync(LockCommand command, CancellationToken cancellationToken) => SendAsync(
         command,
-        leader => LosesProposals
-            ? new TaskCompletionSource<LockResult>().Task
-            : group.Cluster.GetNode<LockTable, LockCommand, LockResult>(leader).ProposeAsync(command),
+        leader => LosesProposals ? new TaskCompletionSource<LockResult>().Task : group[leader].ProposeAsync(command),
         cancellationToken);
 
     private Task<T> SendAsync<T>(LockCommand command, Func<NodeId, Task<T>> execute, CancellationToken cancellationToken)
