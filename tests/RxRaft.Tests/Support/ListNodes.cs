@@ -9,7 +9,7 @@ internal static class ListNodes
     /// <summary>The transports know this node. It runs only if a test starts it, and then waits to be added.</summary>
     public static readonly NodeId S4 = new(4);
 
-    /// <summary>A first deployment in which messages and writes take no time, and clocks are exact. So a test can check deadlines.</summary>
+    /// <summary>A first deployment in which messages and writes take no time, and clocks are exact, for tests of deadlines.</summary>
     public static SimulatedClusterOptions ExactTimes => VirtualCluster.Defaults with
     {
         Origin = ClusterOrigin.Blank,
