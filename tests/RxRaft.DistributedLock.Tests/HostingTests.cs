@@ -6,7 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.Metrics.Testing;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
-using static RxRaft.DistributedLock.LockHosts;
+using static RxRaft.TestSupport.HostCluster;
 
 namespace RxRaft.DistributedLock;
 
@@ -25,35 +25,31 @@ public sealed class HostingTests
     [Fact]
     public async Task Holder_and_waiter_outside_the_group_outlive_a_restart_of_each_voter()
     {
-        using var hosts = new LockHosts(voters: 3);
-        var voters = Enumerable.Range(1, 3).Select(id => hosts.CreateHost($"voter-{id}")).ToArray();
-        using var other = hosts.CreateHost("other");
-        await Task.WhenAll(voters.Append(other).Select(host => host.StartAsync()));
+        await using var hosts = new LockHosts(voters: 3);
+        await hosts.StartAll();
+        var other = await hosts.StartClient();
         await using var withoutHost = hosts.Connect(TimeSpan.FromHours(1));
         var first = await withoutHost.CreateLock("a").AcquireAsync(MaxWait);
         var waiter = other.Services.GetRequiredService<RaftLockProvider>().CreateLock("a").AcquireAsync(MaxWait * 2).AsTask();
 
-        for (var i = 0; i < voters.Length; i++)
+        foreach (var id in hosts.Ids)
         {
-            await voters[i].StopAsync();
-            voters[i].Dispose();
-            await (voters[i] = hosts.CreateHost($"voter-{i + 1}")).StartAsync();
+            await hosts.ShutDown(id);
+            await hosts.Start(id);
             Assert.Null(await withoutHost.CreateLock("a").TryAcquireAsync());
         }
 
         Assert.False(waiter.IsCompleted || first.HandleLostToken.IsCancellationRequested);
         await first.DisposeAsync();
         await using (var second = await waiter) Assert.True(second.FencingToken > first.FencingToken);
-        await Task.WhenAll(voters.Select(voter => voter.StopAsync()));
-        foreach (var voter in voters) voter.Dispose();
+        await Task.WhenAll(hosts.Ids.Select(hosts.ShutDown));
     }
 
     [Fact]
     public async Task Leader_frees_the_lock_of_a_silent_holder()
     {
-        using var hosts = new LockHosts(voters: 1);
-        using var host = hosts.CreateHost("voter-1");
-        await host.StartAsync();
+        await using var hosts = new LockHosts(voters: 1);
+        var host = await hosts.Start(S1);
         var silent = hosts.Connect(TimeSpan.FromSeconds(2));
         var first = await silent.CreateLock("a").AcquireAsync(MaxWait);
 
@@ -67,9 +63,8 @@ public sealed class HostingTests
     [Fact]
     public async Task Interfaces_work_synchronously_and_are_measured()
     {
-        using var hosts = new LockHosts(voters: 1);
-        using var host = hosts.CreateHost("voter-1");
-        await host.StartAsync();
+        await using var hosts = new LockHosts(voters: 1);
+        var host = await hosts.Start(S1);
         using var durations = Collect<double>(host, "rxraft.lock.acquire.duration");
         using var held = Collect<long>(host, "rxraft.lock.held");
         var locks = host.Services.GetRequiredService<IDistributedLockProvider>();
@@ -95,9 +90,8 @@ public sealed class HostingTests
     [Fact]
     public async Task Process_has_more_waiters_than_a_client_has_observations()
     {
-        using var hosts = new LockHosts(voters: 1);
-        using var host = hosts.CreateHost("voter-1");
-        await host.StartAsync();
+        await using var hosts = new LockHosts(voters: 1);
+        var host = await hosts.Start(S1);
         var shared = host.Services.GetRequiredService<RaftLockProvider>().CreateReaderWriterLock("a");
         var writer = await shared.AcquireWriteLockAsync(MaxWait);
         var readers = Enumerable.Range(0, 5_000).Select(_ => shared.AcquireReadLockAsync(MaxWait).AsTask()).ToList();
@@ -111,10 +105,9 @@ public sealed class HostingTests
     [Fact]
     public async Task Term_that_leaves_no_room_for_tokens_stops_the_host()
     {
-        using var hosts = new LockHosts(voters: 1) { Settings = { ["MinTerm"] = "9000000000000001" } };
-        using var host = hosts.CreateHost("voter-1");
+        await using var hosts = new LockHosts(voters: 1) { Options = { ["MinTerm"] = "9000000000000001" } };
 
-        var failure = await Assert.ThrowsAsync<OptionsValidationException>(() => host.StartAsync());
+        var failure = await Assert.ThrowsAsync<OptionsValidationException>(() => hosts.Start(S1));
 
         Assert.Contains("MinTerm is too high for the locks: set it to a thousandth", failure.Message, StringComparison.Ordinal);
     }

@@ -3,7 +3,6 @@ using System.Linq;
 using System.Net;
 using System.Net.Http;
 using System.Text.Json;
-using System.Threading;
 using System.Threading.Tasks;
 using Workers;
 
@@ -44,16 +43,11 @@ public sealed class SampleTests : IDisposable
         }
     }
 
-    private async Task WaitForWritersAsync(string names)
+    private Task WaitForWritersAsync(string names) => WaitUntil(async () =>
     {
-        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(3));
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(200));
-        while (await timer.WaitForNextTickAsync(timeout.Token))
-        {
-            var rows = JsonElement.Parse(await http.GetStringAsync("view")).GetProperty("rows").EnumerateArray();
-            if (string.Concat(rows.Select(row => row.GetProperty("worker").GetString()).Distinct().Order()) == names) return;
-        }
-    }
+        var rows = JsonElement.Parse(await http.GetStringAsync("view")).GetProperty("rows").EnumerateArray();
+        return string.Concat(rows.Select(row => row.GetProperty("worker").GetString()).Distinct().Order()) == names;
+    }, TimeSpan.FromMinutes(3), $"the writers are {names}");
 
     private TestProcess StartSample() => new(Programs.Dotnet(typeof(BillingDb).Assembly.Location, $"--Port={port}")
         .WithEnvironmentVariables(variables => variables

@@ -1,6 +1,6 @@
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
+using static RxRaft.TestSupport.HostCluster;
 
 namespace RxRaft.DistributedLock;
 
@@ -12,16 +12,14 @@ public sealed class StarvationTests
     [Fact]
     public async Task Client_without_a_thread_pool_renews_its_lock_and_connects_again()
     {
-        using var hosts = CreateHosts(voters: 1);
-        hosts.Addresses[0] = hosts.Addresses[0].Replace("127.0.0.1", "localhost", StringComparison.Ordinal);
-        using var holder = StartHolder(hosts, "client");
-        using (var voter = await Start(hosts, "voter-1"))
-        {
-            Assert.Equal("held", await holder.ReadLineAsync());
-            await voter.StopAsync();
-        }
+        await using var hosts = CreateHosts(voters: 1);
+        var address = hosts.Options["Peers:1"] = hosts.GetAddress(S1).Replace("127.0.0.1", "localhost", StringComparison.Ordinal);
+        using var holder = hosts.StartHolder(hosts.GetClientArguments($"Addresses:0={address}"));
+        await hosts.Start(S1);
+        Assert.Equal("held", await holder.ReadLineAsync());
+        await hosts.ShutDown(S1);
 
-        using var restarted = await Start(hosts, "voter-1");
+        await hosts.Start(S1);
 
         Assert.Equal("renewed", await AskAsync(holder));
     }
@@ -30,15 +28,13 @@ public sealed class StarvationTests
     [Fact]
     public async Task Voter_without_a_thread_pool_renews_its_lock_while_it_takes_over_from_a_leader_that_restarts()
     {
-        using var hosts = CreateHosts(voters: 2);
-        using var holder = StartHolder(hosts, "voter-1");
-        using (var other = await Start(hosts, "voter-2"))
-        {
-            Assert.Equal("held", await holder.ReadLineAsync());
-            await other.StopAsync();
-        }
+        await using var hosts = CreateHosts(voters: 2);
+        using var holder = hosts.StartHolder(hosts.GetNodeArguments(S1));
+        await hosts.Start(S2);
+        Assert.Equal("held", await holder.ReadLineAsync());
+        await hosts.ShutDown(S2);
 
-        using var restarted = await Start(hosts, "voter-2");
+        var restarted = await hosts.Start(S2);
 
         Assert.Equal("renewed", await AskAsync(holder));
         Assert.Null(await restarted.Services.GetRequiredService<RaftLockProvider>().CreateLock("a").TryAcquireAsync());
@@ -47,14 +43,14 @@ public sealed class StarvationTests
     [Fact]
     public async Task Voter_without_a_thread_pool_serves_new_clients_and_their_waiters()
     {
-        using var hosts = CreateHosts(voters: 1);
-        using var holder = StartHolder(hosts, "voter-1");
+        await using var hosts = CreateHosts(voters: 1);
+        using var holder = hosts.StartHolder(hosts.GetNodeArguments(S1));
         Assert.Equal("held", await holder.ReadLineAsync());
-        using var client = await Start(hosts, "client");
+        var client = await hosts.StartClient();
         var other = client.Services.GetRequiredService<RaftLockProvider>().CreateLock("b");
 
-        var first = await other.AcquireAsync(LockHosts.MaxWait);
-        var waiter = other.AcquireAsync(LockHosts.MaxWait);
+        var first = await other.AcquireAsync(MaxWait);
+        var waiter = other.AcquireAsync(MaxWait);
         Assert.Null(await other.TryAcquireAsync());
         await first.DisposeAsync();
 
@@ -65,13 +61,13 @@ public sealed class StarvationTests
     [Fact]
     public async Task Leader_without_a_thread_pool_frees_the_lock_of_a_holder_that_has_died()
     {
-        using var hosts = new LockHosts(voters: 1);
-        using var leader = StartHolder(hosts, "voter-1");
+        await using var hosts = new LockHosts(voters: 1);
+        using var leader = hosts.StartHolder(hosts.GetNodeArguments(S1));
         Assert.Equal("held", await leader.ReadLineAsync());
         await using var survivor = hosts.Connect(expiry: TimeSpan.FromHours(1));
         RaftLockHandle abandoned;
         await using (var dying = hosts.Connect(expiry: TimeSpan.FromSeconds(1)))
-            abandoned = await dying.CreateLock("b").AcquireAsync(LockHosts.MaxWait);
+            abandoned = await dying.CreateLock("b").AcquireAsync(MaxWait);
 
         await using var next = await survivor.CreateLock("b").AcquireAsync(TimeSpan.FromSeconds(30));
 
@@ -81,10 +77,10 @@ public sealed class StarvationTests
     [Fact]
     public async Task Holder_without_a_thread_pool_learns_that_its_lock_is_lost()
     {
-        using var hosts = CreateHosts(voters: 1);
+        await using var hosts = CreateHosts(voters: 1);
         hosts.Lifetime = TimeSpan.FromSeconds(1);
-        using var holder = StartHolder(hosts, "client");
-        using var voter = await Start(hosts, "voter-1");
+        using var holder = hosts.StartHolder(hosts.GetClientArguments());
+        var voter = await hosts.Start(S1);
         Assert.Equal("held", await holder.ReadLineAsync());
 
         await voter.StopAsync();
@@ -94,19 +90,9 @@ public sealed class StarvationTests
 
     private static LockHosts CreateHosts(int voters)
     {
-        var hosts = new LockHosts(voters) { Lifetime = TimeSpan.FromSeconds(10), Settings = { ["MinElectionTimeout"] = "00:00:00.300" } };
+        var hosts = new LockHosts(voters) { Lifetime = TimeSpan.FromSeconds(10), Options = { ["MinElectionTimeout"] = "00:00:00.300" } };
         hosts.UseTls();
         return hosts;
-    }
-
-    private static TestProcess StartHolder(LockHosts hosts, string name) =>
-        new(Programs.Dotnet([typeof(StarvedHolder).Assembly.Location, .. hosts.GetArguments(name)]));
-
-    private static async Task<IHost> Start(LockHosts hosts, string name)
-    {
-        var host = hosts.CreateHost(name);
-        await host.StartAsync();
-        return host;
     }
 
     private static Task<string?> AskAsync(TestProcess holder)

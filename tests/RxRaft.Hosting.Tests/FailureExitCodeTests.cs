@@ -32,7 +32,7 @@ public sealed class FailureExitCodeTests : IDisposable
         if (cause == "exception") work.SetException(new RaftRequestException(RequestFailure.Unknown, "timed out"));
         else if (cause == "lost lock") work.SetCanceled(new CancellationToken(canceled: true));
         else host.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
-        await shutdown.WaitAsync(TestHosts.MaxWait);
+        await shutdown.WaitAsync(MaxWait);
 
         Assert.Equal(exitCode, Environment.ExitCode);
     }

@@ -23,11 +23,11 @@ public sealed class JournalTests : IDisposable
     {
         foreach (var run in new[] { 1, 2 })
         {
-            await using var hosts = Create(("DataDirectory", DataDirectory));
+            await using var hosts = Create($"DataDirectory={DataDirectory}");
             await hosts.First.StartAsync();
-            var node = hosts.GetNode();
-            await node.ProposeAsync("a").WaitAsync(TestHosts.MaxWait);
-            await node.ProposeAsync("b").WaitAsync(TestHosts.MaxWait);
+            var node = hosts.GetListNode();
+            await node.ProposeAsync("a").WaitAsync(MaxWait);
+            await node.ProposeAsync("b").WaitAsync(MaxWait);
             await hosts.First.StopAsync();
 
             var events = JournalReplay.Run(JournalDirectory).ToList();
@@ -42,9 +42,9 @@ public sealed class JournalTests : IDisposable
     [Fact]
     public async Task Size_of_the_journal_can_be_limited()
     {
-        await using var hosts = Create(("Journal:MaxBytes", "65536"));
+        await using var hosts = Create("Journal:MaxBytes=65536");
         await hosts.First.StartAsync();
-        for (var i = 0; i < 8; i++) await hosts.GetNode().ProposeAsync(new string('x', 60_000)).WaitAsync(TestHosts.MaxWait);
+        for (var i = 0; i < 8; i++) await hosts.GetListNode().ProposeAsync(new string('x', 60_000)).WaitAsync(MaxWait);
         await hosts.First.StopAsync();
 
         Assert.InRange(Directory.GetFiles(JournalDirectory).Sum(file => new FileInfo(file).Length), 1, 2 * 65_536);
@@ -56,7 +56,7 @@ public sealed class JournalTests : IDisposable
     public async Task Start_fails_and_releases_the_storage_if_the_journal_is_already_open()
     {
         using var journal = Journal.Open(JournalDirectory);
-        await using var hosts = Create(("DataDirectory", DataDirectory));
+        await using var hosts = Create($"DataDirectory={DataDirectory}");
 
         var failure = await Assert.ThrowsAsync<IOException>(() => hosts.First.StartAsync());
 
@@ -67,16 +67,16 @@ public sealed class JournalTests : IDisposable
     [Fact]
     public async Task Failed_start_releases_the_journal()
     {
-        await using var hosts = TestHosts.Create(1, (builder, raft) => builder.Services.AddRaft(raft,
+        await using var hosts = HostCluster.Create(1, (builder, raft) => builder.Services.AddRaft(raft,
             IStateMachine<Arr<string>, string, int> (_) => throw new InvalidOperationException("no state machine")),
-            ("Journal:Directory", JournalDirectory));
+            $"Journal:Directory={JournalDirectory}");
 
         await Assert.ThrowsAsync<InvalidOperationException>(() => hosts.First.StartAsync());
 
         using var journal = Journal.Open(JournalDirectory);
     }
 
-    private TestHosts Create(params (string, string)[] options) => TestHosts.Create(
+    private HostCluster Create(params string[] options) => HostCluster.Create(
         1, (builder, raft) =>
-            builder.Services.AddRaft(raft, ListStateMachine.Instance), [("Journal:Directory", JournalDirectory), .. options]);
+            builder.Services.AddRaft(raft, ListStateMachine.Instance), [$"Journal:Directory={JournalDirectory}", .. options]);
 }

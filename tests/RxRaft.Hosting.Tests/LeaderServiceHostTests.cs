@@ -21,7 +21,7 @@ public sealed class LeaderServiceHostTests
         await using var hosts = await StartHosts<RunsUntilCancelled>(3);
 
         var first = await runs.WaitForNext();
-        await hosts[first.Leader.Single()].StopAsync();
+        await hosts.GetHost(first.Leader.Single()).StopAsync();
         Assert.Contains(first, runs.Ended);                     // the service returned before its host had stopped
         var second = await runs.WaitForNext();
 
@@ -34,21 +34,21 @@ public sealed class LeaderServiceHostTests
     [Fact]
     public async Task Leader_service_is_cancelled_by_its_host_while_the_node_is_still_the_leader()
     {
-        await using var hosts = await StartHosts<RunsUntilCancelled>(1, ("LeadershipTransferTimeout", "23:00:00"));
+        await using var hosts = await StartHosts<RunsUntilCancelled>(1, "LeadershipTransferTimeout=23:00:00");
         var started     = await runs.WaitForNext();
         var serviceHost = hosts.GetService<IEnumerable<IHostedService>>().OfType<LeaderServiceHost<RunsUntilCancelled>>().Single();
 
-        await serviceHost.StopAsync(default).WaitAsync(TestHosts.MaxWait);
+        await serviceHost.StopAsync(default).WaitAsync(MaxWait);
 
         Assert.Equal(started, Assert.Single(runs.Ended));
-        Assert.IsType<Role.Leader>(hosts.GetService<RaftNode>().State.Role);
-        Assert.False(hosts.GetService<RaftNode>().Completion.IsCompleted);
+        Assert.IsType<Role.Leader>(hosts.GetNode().State.Role);
+        Assert.False(hosts.GetNode().Completion.IsCompleted);
     }
 
     [Fact]
     public async Task Failed_leader_service_is_logged_and_runs_again_in_a_new_scope()
     {
-        await using var hosts = await TestHosts.Start(1, (builder, raft) =>
+        await using var hosts = await HostCluster.StartNew(1, (builder, raft) =>
         {
             builder.Services.AddSingleton(runs);
             builder.Services.AddRaft(raft).AddLeaderService<FailsOnce>();
@@ -76,34 +76,34 @@ public sealed class LeaderServiceHostTests
     [Fact]
     public async Task Host_stops_although_a_leader_service_does_not_return()
     {
-        var hosts = await StartHosts<NeverReturns>(1, ("LeadershipTransferTimeout", "00:00:00.050"));
+        var hosts = await StartHosts<NeverReturns>(1, "LeadershipTransferTimeout=00:00:00.050");
         await runs.WaitForNext();
 
         using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(1));
-        await hosts.First.StopAsync(timeout.Token).WaitAsync(TestHosts.MaxWait);
+        await hosts.First.StopAsync(timeout.Token).WaitAsync(MaxWait);
 
         var messages = hosts.GetLogRecords().Select(record => record.Message).ToList();
         Assert.Contains(messages, message => message.StartsWith("NeverReturns did not return within", StringComparison.Ordinal));
         Assert.Contains(messages, message => message.StartsWith("S1 has stopped without waiting longer", StringComparison.Ordinal));
-        Assert.True(hosts.GetService<RaftNode>().Completion.IsCompleted);
-        await ((IAsyncDisposable)hosts.First).DisposeAsync().AsTask().WaitAsync(TestHosts.MaxWait);
+        Assert.True(hosts.GetNode().Completion.IsCompleted);
+        await ((IAsyncDisposable)hosts.First).DisposeAsync().AsTask().WaitAsync(MaxWait);
     }
 
     /// <summary>A host is disposed without a stop if another service does not start.</summary>
     [Fact]
     public async Task Host_can_be_disposed_without_a_stop_although_a_leader_service_does_not_return()
     {
-        var hosts = await StartHosts<NeverReturns>(1, ("LeadershipTransferTimeout", "00:00:00.050"));
+        var hosts = await StartHosts<NeverReturns>(1, "LeadershipTransferTimeout=00:00:00.050");
         await runs.WaitForNext();
-        var node = hosts.GetService<RaftNode>();               // the container disposes only what was requested from it
+        var node = hosts.GetNode();               // the container disposes only what was requested from it
 
-        await ((IAsyncDisposable)hosts.First).DisposeAsync().AsTask().WaitAsync(TestHosts.MaxWait);
+        await ((IAsyncDisposable)hosts.First).DisposeAsync().AsTask().WaitAsync(MaxWait);
 
         Assert.True(node.Completion.IsCompleted);
     }
 
-    private Task<TestHosts> StartHosts<TService>(int count, params (string Name, string Value)[] options)
-        where TService : class, IHostedService => TestHosts.Start(count, (builder, raft) =>
+    private Task<HostCluster> StartHosts<TService>(int count, params string[] options)
+        where TService : class, IHostedService => HostCluster.StartNew(count, (builder, raft) =>
         {
             builder.Services.AddSingleton(runs);
             builder.Services.AddRaft(raft).AddLeaderService<TService>();
@@ -123,7 +123,7 @@ public sealed class LeaderServiceHostTests
         public int InstanceCount => instances.Count;
 
         /// <summary>Waits until the next run has started.</summary>
-        public async Task<Leadership> WaitForNext() => await started.Reader.ReadAsync().AsTask().WaitAsync(TestHosts.MaxWait);
+        public async Task<Leadership> WaitForNext() => await started.Reader.ReadAsync().AsTask().WaitAsync(MaxWait);
 
         public void RecordStart(object service, Leadership leadership)
         {

@@ -2,7 +2,7 @@ using System.Linq;
 using System.Runtime.CompilerServices;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
-using RxRaft.Client;
+using static RxRaft.TestSupport.HostCluster;
 
 namespace RxRaft.Hosting;
 
@@ -14,23 +14,23 @@ public sealed class LogMemoryTests
     [Fact]
     public async Task Snapshot_frees_the_log_that_a_node_had_at_its_start_and_at_the_election()
     {
-        using var hosts = new DurableHosts(snapshotEntries: SnapshotEntries)
+        await using var hosts = new DurableHosts(snapshotEntries: SnapshotEntries)
         {
             AddNode = (services, section) => services.AddRaft(section, ListStateMachine.Instance).ServeClients(),
         };
-        await hosts.Start(1, 2, 3);
-        await hosts[1].ProposeAsync("old");
+        await hosts.StartAll();
+        await hosts[S1].ProposeAsync("old");
         await hosts.ReadEverywhere();
-        hosts.Stop(1, 2, 3);
-        await hosts.Start(1, 2, 3);
-        using var observer = hosts[1].Leadership.Subscribe();
+        await hosts.Stop(S1, S2, S3);
+        await hosts.StartAll();
+        using var observer = hosts[S1].Leadership.Subscribe();
         await hosts.ReadEverywhere();
-        WeakReference[] commands = [WatchCommand(hosts[1]), WatchCommand(hosts[2]), WatchCommand(hosts[3])];
+        WeakReference[] commands = [WatchCommand(hosts[S1]), WatchCommand(hosts[S2]), WatchCommand(hosts[S3])];
 
-        for (var i = 0; i < 2 * SnapshotEntries; i++) await hosts[1].ProposeAsync("new");
-        for (var id = 1; id <= 3; id++) await hosts.WaitFor(id, state => state.Log.Base.Index.Value >= SnapshotEntries);
+        for (var i = 0; i < 2 * SnapshotEntries; i++) await hosts[S1].ProposeAsync("new");
+        foreach (var id in hosts.Ids) await hosts.WaitFor(id, state => state.Log.Base.Index.Value >= SnapshotEntries);
 
-        await ServingCluster.WaitUntil(() =>
+        await WaitUntil(() =>
         {
             GC.Collect();
             return System.Array.TrueForAll(commands, command => !command.IsAlive);

@@ -13,23 +13,23 @@ public sealed class NodeDisposalTests
     [Fact]
     public async Task Node_can_be_disposed_several_times_before_its_host_stops()
     {
-        await using var hosts = await TestHosts.Start(1, (builder, raft) => builder.Services.AddRaft(raft));
-        var node = hosts.GetService<RaftNode>();
+        await using var hosts = await HostCluster.StartNew(1, (builder, raft) => builder.Services.AddRaft(raft));
+        var node = hosts.GetNode();
 
-        await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => node.DisposeAsync().AsTask())).WaitAsync(TestHosts.MaxWait);
+        await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => node.DisposeAsync().AsTask())).WaitAsync(MaxWait);
 
         Assert.True(node.Completion.IsCompletedSuccessfully);
-        await hosts.First.StopAsync().WaitAsync(TestHosts.MaxWait);
+        await hosts.First.StopAsync().WaitAsync(MaxWait);
     }
 
     [Fact]
     public async Task Leader_service_can_dispose_its_node()
     {
-        await using var hosts = await TestHosts.Start(
+        await using var hosts = await HostCluster.StartNew(
             1, (builder, raft) => builder.Services.AddRaft(raft).AddLeaderService<DisposesNode>());
 
-        await hosts.GetService<RaftNode>().Completion.WaitAsync(TestHosts.MaxWait);
-        await hosts.First.StopAsync().WaitAsync(TestHosts.MaxWait);
+        await hosts.GetNode().Completion.WaitAsync(MaxWait);
+        await hosts.First.StopAsync().WaitAsync(MaxWait);
 
         AssertStoppedInTime(hosts);
     }
@@ -38,24 +38,24 @@ public sealed class NodeDisposalTests
     public async Task State_machine_can_start_the_disposal_of_its_node()
     {
         var stateMachine = new DisposingStateMachine();
-        await using var hosts = await TestHosts.Start(1, (builder, raft) => builder.Services.AddRaft(raft, stateMachine));
+        await using var hosts = await HostCluster.StartNew(1, (builder, raft) => builder.Services.AddRaft(raft, stateMachine));
         var node = hosts.GetService<RaftNode<int, int, int>>();
         stateMachine.Dispose = () => node.DisposeAsync().AsTask();
 
         var proposal = node.ProposeAsync(1);
 
-        await node.Completion.WaitAsync(TestHosts.MaxWait);
-        await stateMachine.Disposal.WaitAsync(TestHosts.MaxWait);
-        await Task.WhenAny(proposal).WaitAsync(TestHosts.MaxWait);
-        await hosts.First.StopAsync().WaitAsync(TestHosts.MaxWait);
+        await node.Completion.WaitAsync(MaxWait);
+        await stateMachine.Disposal.WaitAsync(MaxWait);
+        await Task.WhenAny(proposal).WaitAsync(MaxWait);
+        await hosts.First.StopAsync().WaitAsync(MaxWait);
         AssertStoppedInTime(hosts);
     }
 
     [Fact]
     public async Task Leader_work_can_dispose_its_node_while_the_host_stops()
     {
-        await using var hosts = await TestHosts.Start(1, (builder, raft) => builder.Services.AddRaft(raft));
-        var node    = hosts.GetService<RaftNode>();
+        await using var hosts = await HostCluster.StartNew(1, (builder, raft) => builder.Services.AddRaft(raft));
+        var node    = hosts.GetNode();
         var started = new TaskCompletionSource();
         var work    = node.RunWhileLeaderAsync(async (_, leadershipLost) =>
         {
@@ -65,11 +65,11 @@ public sealed class NodeDisposalTests
             await cancelled.Task;
             await node.DisposeAsync();
         });
-        await started.Task.WaitAsync(TestHosts.MaxWait);
+        await started.Task.WaitAsync(MaxWait);
 
-        await hosts.First.StopAsync().WaitAsync(TestHosts.MaxWait);
+        await hosts.First.StopAsync().WaitAsync(MaxWait);
 
-        await work.WaitAsync(TestHosts.MaxWait);
+        await work.WaitAsync(MaxWait);
         AssertStoppedInTime(hosts);
     }
 
@@ -77,12 +77,12 @@ public sealed class NodeDisposalTests
     public async Task Host_stops_within_its_shutdown_timeout_while_the_application_disposes_the_node()
     {
         var hosts    = await StartWithEndlessWork(leadershipTransferTimeout: "23:00:00");
-        var disposal = hosts.GetService<RaftNode>().DisposeAsync().AsTask();
+        var disposal = hosts.GetNode().DisposeAsync().AsTask();
 
         using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(0.5));
-        await hosts.First.StopAsync(timeout.Token).WaitAsync(TestHosts.MaxWait);
+        await hosts.First.StopAsync(timeout.Token).WaitAsync(MaxWait);
 
-        await disposal.WaitAsync(TestHosts.MaxWait);
+        await disposal.WaitAsync(MaxWait);
         await hosts.DisposeAsync();
     }
 
@@ -93,47 +93,45 @@ public sealed class NodeDisposalTests
         using var timeout = new CancellationTokenSource();
         var stop = hosts.GetService<RaftHost>().StoppedAsync(timeout.Token);       // directly, so that it comes before the disposal
 
-        await hosts.GetService<RaftNode>().DisposeAsync().AsTask().WaitAsync(TestHosts.MaxWait);
+        await hosts.GetNode().DisposeAsync().AsTask().WaitAsync(MaxWait);
 
         Assert.False(stop.IsCompleted);
         await timeout.CancelAsync();
-        await stop.WaitAsync(TestHosts.MaxWait);
+        await stop.WaitAsync(MaxWait);
         await hosts.DisposeAsync();
     }
 
     [Fact]
     public async Task Host_can_be_disposed_after_an_observer_of_the_node_has_failed()
     {
-        var hosts = await TestHosts.Start(1, (builder, raft) => builder.Services.AddRaft(raft));
+        var hosts = await HostCluster.StartNew(1, (builder, raft) => builder.Services.AddRaft(raft));
         using var subscription = hosts.GetService<IObservable<RaftNode>>()
             .Subscribe(_ => { }, () => throw new InvalidOperationException("observer"));
 
         await hosts.First.StopAsync();
 
         // Observers run outside the node, so the failure may be logged after the stop.
-        await Observable.Interval(TimeSpan.FromMilliseconds(10))
-            .FirstAsync(_ => hosts.GetLogRecords().Any(record => record.Exception?.Message == "observer"))
-            .Timeout(TestHosts.MaxWait);
+        await WaitUntil(() => hosts.GetLogRecords().Any(record => record.Exception?.Message == "observer"));
         Assert.Single(hosts.GetLogRecords(), record => record.Exception?.Message == "observer");
-        await ((IAsyncDisposable)hosts.First).DisposeAsync().AsTask().WaitAsync(TestHosts.MaxWait);
+        await ((IAsyncDisposable)hosts.First).DisposeAsync().AsTask().WaitAsync(MaxWait);
     }
 
     /// <summary>Starts a host whose node has work for the leader that never returns.</summary>
-    private static async Task<TestHosts> StartWithEndlessWork(string leadershipTransferTimeout)
+    private static async Task<HostCluster> StartWithEndlessWork(string leadershipTransferTimeout)
     {
-        var hosts = await TestHosts.Start(1, (builder, raft) => builder.Services.AddRaft(raft),
-            ("LeadershipTransferTimeout", leadershipTransferTimeout));
+        var hosts = await HostCluster.StartNew(1, (builder, raft) => builder.Services.AddRaft(raft),
+            $"LeadershipTransferTimeout={leadershipTransferTimeout}");
         var started = new TaskCompletionSource();
-        _ = hosts.GetService<RaftNode>().RunWhileLeaderAsync((_, _) =>
+        _ = hosts.GetNode().RunWhileLeaderAsync((_, _) =>
         {
             started.SetResult();
             return new TaskCompletionSource().Task;
         });
-        await started.Task.WaitAsync(TestHosts.MaxWait);
+        await started.Task.WaitAsync(MaxWait);
         return hosts;
     }
 
-    private static void AssertStoppedInTime(TestHosts hosts) => Assert.DoesNotContain(hosts.GetLogRecords(),
+    private static void AssertStoppedInTime(HostCluster hosts) => Assert.DoesNotContain(hosts.GetLogRecords(),
         record => record.Message.Contains("did not stop in time", StringComparison.Ordinal)
             || record.Message.Contains("has stopped without waiting", StringComparison.Ordinal)
             || record.Message.Contains("did not return within", StringComparison.Ordinal));

@@ -12,15 +12,15 @@ public sealed class RaftHealthCheckTests
     [Fact]
     public async Task Node_is_healthy_from_the_first_election_until_it_stops()
     {
-        await using var hosts = TestHosts.Create(1, AddNodeWithHealthCheck);
+        await using var hosts = HostCluster.Create(1, AddNodeWithHealthCheck);
         Assert.Equal((HealthStatus.Unhealthy, "The node has not started"), GetStatus(await CheckHealth(hosts)));
 
         await hosts.First.StartAsync();
         await hosts.WaitForLeader();
-        await hosts.GetNode().ProposeAsync("a").WaitAsync(TestHosts.MaxWait);
+        await hosts.GetListNode().ProposeAsync("a").WaitAsync(MaxWait);
         await hosts.WaitForApplied(new NodeId(1), 3);
         var entry = await CheckHealth(hosts);
-        var term = hosts.GetNode().Status.Term;
+        var term = hosts.GetListNode().Status.Term;
         Assert.Equal((HealthStatus.Healthy, $"S1 leads {term}"), GetStatus(entry));
         Assert.Equal(("leader", 1ul, 1ul, term.Value), (entry.Data["role"], entry.Data["leader"], entry.Data["node"], entry.Data["term"]));
         Assert.True((ulong)entry.Data["commitIndex"] >= 3 && (ulong)entry.Data["appliedIndex"] >= 3);
@@ -33,7 +33,7 @@ public sealed class RaftHealthCheckTests
     [Fact]
     public async Task Node_without_a_leader_is_unhealthy()
     {
-        await using var hosts = TestHosts.Create(3, AddNodeWithHealthCheck);
+        await using var hosts = HostCluster.Create(3, AddNodeWithHealthCheck);
         await hosts.First.StartAsync();                         // the other hosts never start
 
         var entry = await CheckHealth(hosts);
@@ -46,11 +46,11 @@ public sealed class RaftHealthCheckTests
     [Fact]
     public async Task Halted_node_is_unhealthy_and_reports_its_error()
     {
-        await using var hosts = await TestHosts.Start(1, AddNodeWithHealthCheck, ("StopHostOnFailure", "false"));
-        var node = hosts.GetNode();
+        await using var hosts = await HostCluster.StartNew(1, AddNodeWithHealthCheck, "StopHostOnFailure=false");
+        var node = hosts.GetListNode();
 
-        await Assert.ThrowsAnyAsync<Exception>(() => node.ProposeAsync(ListStateMachine.HaltingCommand).WaitAsync(TestHosts.MaxWait));
-        await Assert.ThrowsAnyAsync<Exception>(() => node.Completion.WaitAsync(TestHosts.MaxWait));
+        await Assert.ThrowsAnyAsync<Exception>(() => node.ProposeAsync(ListStateMachine.HaltingCommand).WaitAsync(MaxWait));
+        await Assert.ThrowsAnyAsync<Exception>(() => node.Completion.WaitAsync(MaxWait));
 
         var entry = await CheckHealth(hosts);
         Assert.Equal(HealthStatus.Unhealthy, entry.Status);
@@ -63,21 +63,21 @@ public sealed class RaftHealthCheckTests
     [Fact]
     public async Task Stopping_node_is_unhealthy_although_it_is_still_the_leader()
     {
-        await using var hosts = await TestHosts.Start(1, AddNodeWithHealthCheck);
+        await using var hosts = await HostCluster.StartNew(1, AddNodeWithHealthCheck);
         var (started, release) = (new TaskCompletionSource(), new TaskCompletionSource());
-        var node = hosts.GetService<RaftNode>();
+        var node = hosts.GetNode();
         var work = node.RunWhileLeaderAsync((_, _) =>
         {
             started.SetResult();
             return release.Task;
         });
-        await started.Task.WaitAsync(TestHosts.MaxWait);
+        await started.Task.WaitAsync(MaxWait);
 
         var stopping = hosts.GetService<RaftHost>().StoppedAsync(default);            // waits until the leader's work has ended
         var entry = await CheckHealth(hosts);
         Assert.False(node.Completion.IsCompleted);
         release.SetResult();
-        await Task.WhenAll(stopping, work).WaitAsync(TestHosts.MaxWait);
+        await Task.WhenAll(stopping, work).WaitAsync(MaxWait);
 
         Assert.Equal((HealthStatus.Unhealthy, "S1 is stopping"), GetStatus(entry));
         Assert.Equal("leader", entry.Data["role"]);
@@ -113,7 +113,7 @@ public sealed class RaftHealthCheckTests
     [Fact]
     public async Task Name_failure_status_and_tags_of_the_check_can_be_chosen()
     {
-        await using var hosts = TestHosts.Create(1, (builder, raft) =>
+        await using var hosts = HostCluster.Create(1, (builder, raft) =>
         {
             builder.Services.AddRaft(raft);
             builder.Services.AddHealthChecks().AddRaft("node", HealthStatus.Degraded, "ready");
@@ -173,7 +173,7 @@ public sealed class RaftHealthCheckTests
         builder.Services.AddHealthChecks().AddRaft().AddRaftLiveness();
     }
 
-    private static async Task<HealthReportEntry> CheckHealth(TestHosts hosts) =>
+    private static async Task<HealthReportEntry> CheckHealth(HostCluster hosts) =>
         (await hosts.GetService<HealthCheckService>().CheckHealthAsync()).Entries["raft"];
 
     private static (HealthStatus, string?) GetStatus(HealthReportEntry entry) => (entry.Status, entry.Description);

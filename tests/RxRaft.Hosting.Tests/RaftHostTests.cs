@@ -24,53 +24,53 @@ public sealed class RaftHostTests : IDisposable
     [Fact]
     public async Task Three_hosts_elect_a_leader_and_provide_their_node_and_transport()
     {
-        await using var hosts = await TestHosts.Start(3, (builder, raft) => builder.Services.AddRaft(raft));
+        await using var hosts = await HostCluster.StartNew(3, (builder, raft) => builder.Services.AddRaft(raft));
 
         var leader = await hosts.WaitForLeader();
 
         Assert.Contains(leader, hosts.Ids);
-        Assert.All(hosts.Ids, id => Assert.Equal((id, id), (hosts.GetService<RaftNode>(id).Id, hosts.GetService<TcpTransport>(id).NodeId)));
+        Assert.All(hosts.Ids, id => Assert.Equal((id, id), (hosts.GetNode(id).Id, hosts.GetService<TcpTransport>(id).NodeId)));
     }
 
     [Fact]
     public async Task Command_proposed_on_one_host_can_be_read_on_another()
     {
-        await using var hosts = await TestHosts.Start(3, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance));
-        var nodes = hosts.Ids.Select(id => hosts.GetNode(id)).ToList();
+        await using var hosts = await HostCluster.StartNew(3, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance));
+        var nodes = hosts.Ids.Select(id => hosts.GetListNode(id)).ToList();
 
-        Assert.Equal(1, await nodes[0].ProposeAsync("a").WaitAsync(TestHosts.MaxWait));
-        Assert.Equal("a", await nodes[2].ReadAsync(state => state[0]).WaitAsync(TestHosts.MaxWait));
-        Assert.Same(nodes[0], hosts.GetService<RaftNode>(hosts.Ids[0]));
+        Assert.Equal(1, await nodes[0].ProposeAsync("a").WaitAsync(MaxWait));
+        Assert.Equal("a", await nodes[2].ReadAsync(state => state[0]).WaitAsync(MaxWait));
+        Assert.Same(nodes[0], hosts.GetNode(hosts.Ids[0]));
     }
 
     [Fact]
     public async Task State_machine_can_be_created_from_other_services()
     {
-        await using var hosts = await TestHosts.Start(1, (builder, raft) =>
+        await using var hosts = await HostCluster.StartNew(1, (builder, raft) =>
         {
             builder.Services.AddSingleton(new ListStateMachine { InitialState = Array("first") });
             builder.Services.AddRaft(raft, services => services.GetRequiredService<ListStateMachine>());
         });
 
-        Assert.Equal(2, await hosts.GetNode().ProposeAsync("second").WaitAsync(TestHosts.MaxWait));
+        Assert.Equal(2, await hosts.GetListNode().ProposeAsync("second").WaitAsync(MaxWait));
     }
 
     [Fact]
     public async Task Node_is_available_only_as_an_observable_before_the_start()
     {
-        await using var hosts = TestHosts.Create(1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance));
+        await using var hosts = HostCluster.Create(1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance));
 
-        var failure = Assert.Throws<InvalidOperationException>(() => hosts.GetNode());
+        var failure = Assert.Throws<InvalidOperationException>(() => hosts.GetListNode());
         Assert.Contains("has not started", failure.Message, StringComparison.Ordinal);
         Assert.Contains("IObservable<RaftNode> or IObservable<RaftNode<...>>", failure.Message, StringComparison.Ordinal);
 
         var startedNode = hosts.GetService<IObservable<RaftNode<Arr<string>, string, int>>>().FirstAsync()
-            .ToTask(TestHosts.ContinuationScheduler);
+            .ToTask(ContinuationScheduler);
         var elected = hosts.GetService<IObservable<Leadership>>().FirstAsync(leadership => leadership.Leader.IsSome)
-            .ToTask(TestHosts.ContinuationScheduler);
+            .ToTask(ContinuationScheduler);
         await hosts.First.StartAsync();
-        Assert.Same(hosts.GetService<RaftNode>(), await startedNode.WaitAsync(TestHosts.MaxWait));
-        Assert.Equal(new NodeId(1), (await elected.WaitAsync(TestHosts.MaxWait)).Leader);
+        Assert.Same(hosts.GetNode(), await startedNode.WaitAsync(MaxWait));
+        Assert.Equal(new NodeId(1), (await elected.WaitAsync(MaxWait)).Leader);
     }
 
     [Theory]
@@ -82,12 +82,12 @@ public sealed class RaftHostTests : IDisposable
     {
         Environment.ExitCode = initialExitCode;
         using var restore = Disposable.Create(() => Environment.ExitCode = 0);
-        await using var hosts = await TestHosts.Start(
-            1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance), ("StopHostOnFailure", stopHostOnFailure));
+        await using var hosts = await HostCluster.StartNew(
+            1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance), $"StopHostOnFailure={stopHostOnFailure}");
 
         await Assert.ThrowsAnyAsync<Exception>(
-            () => hosts.GetNode().ProposeAsync(ListStateMachine.HaltingCommand).WaitAsync(TestHosts.MaxWait));
-        await hosts.GetService<RaftHost>().Monitoring.WaitAsync(TestHosts.MaxWait);
+            () => hosts.GetListNode().ProposeAsync(ListStateMachine.HaltingCommand).WaitAsync(MaxWait));
+        await hosts.GetService<RaftHost>().Monitoring.WaitAsync(MaxWait);
 
         var record = Assert.Single(hosts.GetLogRecords(), record => record.Level is LogLevel.Critical);
         Assert.Contains(ListStateMachine.HaltingCommand, record.Message, StringComparison.Ordinal);
@@ -98,47 +98,47 @@ public sealed class RaftHostTests : IDisposable
     [Fact]
     public async Task Injected_streams_fail_after_a_truthful_value_when_the_node_halts_although_its_host_continues()
     {
-        await using var hosts = await TestHosts.Start(
-            1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance), ("StopHostOnFailure", "false"));
+        await using var hosts = await HostCluster.StartNew(
+            1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance), "StopHostOnFailure=false");
         var nodes   = Record(hosts.GetService<IObservable<RaftNode>>());
         var leaders = Record(hosts.GetService<IObservable<Leadership>>().Select(leadership => leadership.Leader));
         var leases  = Record(hosts.GetService<IObservable<Option<Term>>>());
         var work    = Record(hosts.GetService<IObservable<RaftNode>>().WhileLeader(Observable.Return));
 
         await Assert.ThrowsAnyAsync<Exception>(
-            () => hosts.GetNode().ProposeAsync(ListStateMachine.HaltingCommand).WaitAsync(TestHosts.MaxWait));
+            () => hosts.GetListNode().ProposeAsync(ListStateMachine.HaltingCommand).WaitAsync(MaxWait));
 
         Assert.True((await leaders)[^2].Value.IsNone);
         Assert.True((await leases)[^2].Value.IsNone);
         Exception?[] errors = [(await nodes)[^1].Exception, (await leaders)[^1].Exception, (await leases)[^1].Exception];
-        var reason = hosts.GetNode().Completion.Exception?.InnerException;
+        var reason = hosts.GetListNode().Completion.Exception?.InnerException;
         Assert.All([.. errors, (await work)[^1].Exception], error => Assert.Same(reason, error));
 
         static async Task<System.Reactive.Notification<T>[]> Record<T>(IObservable<T> stream) =>
-            await stream.Materialize().ToArray().Timeout(TestHosts.MaxWait).ToTask(TestHosts.ContinuationScheduler);
+            await stream.Materialize().ToArray().Timeout(MaxWait).ToTask(ContinuationScheduler);
     }
 
     [Fact]
     public async Task Services_can_observe_the_lease_and_run_leader_work_before_the_node_has_started()
     {
-        await using var hosts = TestHosts.Create(1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance));
-        var lease = hosts.GetService<IObservable<Option<Term>>>().FirstAsync(term => term.IsSome).ToTask(TestHosts.ContinuationScheduler);
+        await using var hosts = HostCluster.Create(1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance));
+        var lease = hosts.GetService<IObservable<Option<Term>>>().FirstAsync(term => term.IsSome).ToTask(ContinuationScheduler);
         var work = hosts.GetService<IObservable<RaftNode<Arr<string>, string, int>>>()
-            .WhileLeader((node, term) => Observable.Return((node.Id, term))).FirstAsync().ToTask(TestHosts.ContinuationScheduler);
+            .WhileLeader((node, term) => Observable.Return((node.Id, term))).FirstAsync().ToTask(ContinuationScheduler);
 
         await hosts.First.StartAsync();
 
-        var leased = await lease.WaitAsync(TestHosts.MaxWait);
-        var current = hosts.GetNode().Status.Term;
+        var leased = await lease.WaitAsync(MaxWait);
+        var current = hosts.GetListNode().Status.Term;
         Assert.Equal(current, leased);
-        Assert.Equal((new NodeId(1), current.ToFencingToken()), await work.WaitAsync(TestHosts.MaxWait));
+        Assert.Equal((new NodeId(1), current.ToFencingToken()), await work.WaitAsync(MaxWait));
     }
 
     [Fact]
     public async Task Observer_that_throws_is_logged_also_after_the_node_has_stopped()
     {
-        await using var hosts = await TestHosts.Start(1, (builder, raft) => builder.Services.AddRaft(raft));
-        var node = hosts.GetService<RaftNode>();
+        await using var hosts = await HostCluster.StartNew(1, (builder, raft) => builder.Services.AddRaft(raft));
+        var node = hosts.GetNode();
         await node.DisposeAsync();
 
         using var subscription = node.Role.Subscribe(_ => throw new InvalidOperationException("observer"));
@@ -150,10 +150,10 @@ public sealed class RaftHostTests : IDisposable
     [Fact]
     public async Task Node_that_stops_with_its_host_does_not_change_the_exit_code()
     {
-        await using var hosts = await TestHosts.Start(1, (builder, raft) => builder.Services.AddRaft(raft));
+        await using var hosts = await HostCluster.StartNew(1, (builder, raft) => builder.Services.AddRaft(raft));
 
         await hosts.First.StopAsync();
-        await hosts.GetService<RaftHost>().Monitoring.WaitAsync(TestHosts.MaxWait);
+        await hosts.GetService<RaftHost>().Monitoring.WaitAsync(MaxWait);
 
         Assert.Equal(0, Environment.ExitCode);
     }
@@ -161,22 +161,22 @@ public sealed class RaftHostTests : IDisposable
     [Fact]
     public async Task Node_observable_completes_when_the_node_stops()
     {
-        await using var hosts = await TestHosts.Start(1, (builder, raft) => builder.Services.AddRaft(raft));
-        var node  = hosts.GetService<RaftNode>();
-        var nodes = hosts.GetService<IObservable<RaftNode>>().ToList().ToTask(TestHosts.ContinuationScheduler);
+        await using var hosts = await HostCluster.StartNew(1, (builder, raft) => builder.Services.AddRaft(raft));
+        var node  = hosts.GetNode();
+        var nodes = hosts.GetService<IObservable<RaftNode>>().ToList().ToTask(ContinuationScheduler);
 
         await hosts.First.StopAsync();
 
-        Assert.Same(node, Assert.Single(await nodes.WaitAsync(TestHosts.MaxWait)));
+        Assert.Same(node, Assert.Single(await nodes.WaitAsync(MaxWait)));
     }
 
     [Fact]
     public async Task Options_can_be_set_in_code()
     {
-        await using var hosts = await TestHosts.Start(1, (builder, raft) =>
+        await using var hosts = await HostCluster.StartNew(1, (builder, raft) =>
             builder.Services.AddRaft(options => raft.Bind(options), ListStateMachine.Instance));
 
-        Assert.Equal(1, await hosts.GetNode().ProposeAsync("a").WaitAsync(TestHosts.MaxWait));
+        Assert.Equal(1, await hosts.GetListNode().ProposeAsync("a").WaitAsync(MaxWait));
     }
 
     [Fact]
@@ -196,17 +196,17 @@ public sealed class RaftHostTests : IDisposable
     {
         foreach (var (command, count) in new[] { ("a", 1), ("b", 2) })
         {
-            await using var hosts = await TestHosts.Start(
-                1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance), ("DataDirectory", dataDirectory));
-            Assert.Equal(count, await hosts.GetNode().ProposeAsync(command).WaitAsync(TestHosts.MaxWait));
+            await using var hosts = await HostCluster.StartNew(
+                1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance), $"DataDirectory={dataDirectory}");
+            Assert.Equal(count, await hosts.GetListNode().ProposeAsync(command).WaitAsync(MaxWait));
         }
     }
 
     [Fact]
     public async Task Recovery_is_logged_with_a_warning_if_an_incomplete_write_was_removed()
     {
-        await using (var hosts = await TestHosts.Start(
-            1, (builder, raft) => builder.Services.AddRaft(raft), ("DataDirectory", dataDirectory)))
+        await using (var hosts = await HostCluster.StartNew(
+            1, (builder, raft) => builder.Services.AddRaft(raft), $"DataDirectory={dataDirectory}"))
         {
             await hosts.WaitForLeader();
             Assert.Single(hosts.GetLogRecords(), record => record.Message.EndsWith("new storage: True", StringComparison.Ordinal));
@@ -215,8 +215,8 @@ public sealed class RaftHostTests : IDisposable
 
         AppendIncompleteWrite(Directory.GetFiles(dataDirectory, "log-*").Order().First());
 
-        await using var restarted = await TestHosts.Start(
-            1, (builder, raft) => builder.Services.AddRaft(raft), ("DataDirectory", dataDirectory));
+        await using var restarted = await HostCluster.StartNew(
+            1, (builder, raft) => builder.Services.AddRaft(raft), $"DataDirectory={dataDirectory}");
         var records = restarted.GetLogRecords();
         Assert.Single(records, record => record.Message.EndsWith("new storage: False", StringComparison.Ordinal));
         var warning = Assert.Single(records, record => record.Message.Contains("removed an incomplete write", StringComparison.Ordinal));
@@ -231,12 +231,12 @@ public sealed class RaftHostTests : IDisposable
     [InlineData("app-data", null, false)]
     public async Task Data_directory_that_the_host_watches_is_logged(string path, string? reloadConfigOnChange, bool isLogged)
     {
-        await using var hosts = await TestHosts.Start(1, (builder, raft) =>
+        await using var hosts = await HostCluster.StartNew(1, (builder, raft) =>
         {
             builder.Environment.ContentRootPath = Path.Combine(dataDirectory, "app");
             builder.Configuration["hostBuilder:reloadConfigOnChange"] = reloadConfigOnChange;
             builder.Services.AddRaft(raft);
-        }, ("DataDirectory", Path.Combine(dataDirectory, path)));
+        }, $"DataDirectory={Path.Combine(dataDirectory, path)}");
 
         Assert.Equal(isLogged, hosts.GetLogRecords().Any(record => record.Message.Contains("content root", StringComparison.Ordinal)));
     }
@@ -244,7 +244,7 @@ public sealed class RaftHostTests : IDisposable
     [Fact]
     public async Task Node_without_a_data_directory_logs_a_warning()
     {
-        await using var hosts = await TestHosts.Start(1, (builder, raft) => builder.Services.AddRaft(raft));
+        await using var hosts = await HostCluster.StartNew(1, (builder, raft) => builder.Services.AddRaft(raft));
 
         var warning = Assert.Single(hosts.GetLogRecords(), record => record.Level is LogLevel.Warning);
         Assert.Contains("S1 has no DataDirectory", warning.Message, StringComparison.Ordinal);
@@ -253,9 +253,9 @@ public sealed class RaftHostTests : IDisposable
     [Fact]
     public async Task Failed_start_releases_the_storage_and_the_port()
     {
-        await using var hosts = TestHosts.Create(1, (builder, raft) => builder.Services.AddRaft(raft,
+        await using var hosts = HostCluster.Create(1, (builder, raft) => builder.Services.AddRaft(raft,
             IStateMachine<Arr<string>, string, int> (_) => throw new InvalidOperationException("no state machine")),
-            ("DataDirectory", dataDirectory));
+            $"DataDirectory={dataDirectory}");
         var options = hosts.GetService<IOptions<RaftOptions>>().Value;
 
         await Assert.ThrowsAsync<InvalidOperationException>(() => hosts.First.StartAsync());

@@ -19,8 +19,7 @@ public sealed class ShutdownTimeoutTests : IAsyncLifetime
     public async Task DisposeAsync()
     {
         stateMachine.Operation.Release();
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(10));
-        while (IsStorageInUse()) await timer.WaitForNextTickAsync();
+        await WaitUntil(() => !IsStorageInUse());
         Directory.Delete(dataDirectory, recursive: true);
     }
 
@@ -28,8 +27,8 @@ public sealed class ShutdownTimeoutTests : IAsyncLifetime
     public async Task Host_stops_while_a_command_hangs()
     {
         await using var hosts = await StartHost();
-        var node = hosts.GetNode();
-        for (var i = 0; i < 100; i++) await node.ProposeAsync("a").WaitAsync(TestHosts.MaxWait);
+        var node = hosts.GetListNode();
+        for (var i = 0; i < 100; i++) await node.ProposeAsync("a").WaitAsync(MaxWait);
 
         // A caller may have to apply its own command, so it needs another thread.
         var proposal = Task.Run(() => node.ProposeAsync(HangingStateMachine.HangingCommand));
@@ -37,7 +36,7 @@ public sealed class ShutdownTimeoutTests : IAsyncLifetime
         await StopHost(hosts);
 
         stateMachine.Operation.Release();
-        await Assert.ThrowsAsync<ObjectDisposedException>(() => proposal.WaitAsync(TestHosts.MaxWait));
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => proposal.WaitAsync(MaxWait));
     }
 
     [Fact]
@@ -45,8 +44,8 @@ public sealed class ShutdownTimeoutTests : IAsyncLifetime
     public async Task Host_does_not_use_its_whole_timeout_for_a_known_stall()
     {
         await using var hosts = await StartHost();
-        _ = hosts.GetNode().ProposeAsync(HangingStateMachine.HangingCommand);
-        await hosts.GetNode().Alarms.FirstAsync(alarms => alarms.Count > 0).Timeout(TestHosts.MaxWait);
+        _ = hosts.GetListNode().ProposeAsync(HangingStateMachine.HangingCommand);
+        await hosts.GetListNode().Alarms.FirstAsync(alarms => alarms.Count > 0).Timeout(MaxWait);
 
         await Task.Run(() => hosts.First.StopAsync()).WaitAsync(TimeSpan.FromSeconds(15));      // the host would wait for 30 s
     }
@@ -55,20 +54,20 @@ public sealed class ShutdownTimeoutTests : IAsyncLifetime
     public async Task Host_stops_while_a_snapshot_hangs()
     {
         stateMachine.HangsInSnapshots = true;
-        await using var hosts = await StartHost(("DataDirectory", dataDirectory), ("Snapshots:Entries", "5"));
-        for (var i = 0; i < 10; i++) await hosts.GetNode().ProposeAsync("a").WaitAsync(TestHosts.MaxWait);
+        await using var hosts = await StartHost($"DataDirectory={dataDirectory}", "Snapshots:Entries=5");
+        for (var i = 0; i < 10; i++) await hosts.GetListNode().ProposeAsync("a").WaitAsync(MaxWait);
         stateMachine.Operation.WaitUntilStarted();
 
         await StopHost(hosts);
     }
 
-    private Task<TestHosts> StartHost(params (string, string)[] options) =>
-        TestHosts.Start(1, (builder, raft) => builder.Services.AddRaft(raft, stateMachine), options);
+    private Task<HostCluster> StartHost(params string[] options) =>
+        HostCluster.StartNew(1, (builder, raft) => builder.Services.AddRaft(raft, stateMachine), options);
 
-    private static async Task StopHost(TestHosts hosts)
+    private static async Task StopHost(HostCluster hosts)
     {
         using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(0.5));
-        await hosts.First.StopAsync(timeout.Token).WaitAsync(TestHosts.MaxWait);
+        await hosts.First.StopAsync(timeout.Token).WaitAsync(MaxWait);
         Assert.Contains(hosts.GetLogRecords(), record => record.Message.StartsWith("S1 did not stop in time", StringComparison.Ordinal));
     }
 

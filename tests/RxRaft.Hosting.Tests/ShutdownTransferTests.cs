@@ -16,15 +16,15 @@ public sealed class ShutdownTransferTests
     [Fact]
     public async Task Leader_transfers_leadership_before_it_stops_with_its_host()
     {
-        await using var hosts = await TestHosts.Start(3, (builder, raft) => builder.Services.AddRaft(raft));
+        await using var hosts = await HostCluster.StartNew(3, (builder, raft) => builder.Services.AddRaft(raft));
         var leader    = await hosts.WaitForLeader();
         var followers = hosts.Ids.Where(id => id != leader).ToList();
         var reasons   = new ConcurrentQueue<Reason>();
         using var subscriptions = new CompositeDisposable(followers.Select(id =>
-            hosts.GetService<RaftNode>(id).Transitions.Subscribe(step => step.Reasons.Iter(reasons.Enqueue))));
+            hosts.GetNode(id).Transitions.Subscribe(step => step.Reasons.Iter(reasons.Enqueue))));
         reasons.Clear();
 
-        await hosts[leader].StopAsync();
+        await hosts.GetHost(leader).StopAsync();
         var newLeader = await hosts.WaitForLeader(leader);
 
         Assert.Contains(newLeader, followers);
@@ -39,11 +39,11 @@ public sealed class ShutdownTransferTests
     [Fact]
     public async Task Leader_stops_without_a_transfer_if_this_is_disabled()
     {
-        await using var hosts = await TestHosts.Start(
-            3, (builder, raft) => builder.Services.AddRaft(raft), ("TransferLeadershipOnShutdown", "false"));
+        await using var hosts = await HostCluster.StartNew(
+            3, (builder, raft) => builder.Services.AddRaft(raft), "TransferLeadershipOnShutdown=false");
         var leader = await hosts.WaitForLeader();
 
-        await hosts[leader].StopAsync();
+        await hosts.GetHost(leader).StopAsync();
 
         var messages = hosts.GetLogRecords(leader).Select(record => record.Message).ToList();
         Assert.DoesNotContain(messages, message => message.Contains("transfers leadership", StringComparison.Ordinal));
@@ -82,7 +82,7 @@ public sealed class ShutdownTransferTests
             targets.Add(target);
             return Task.FromResult<RequestOutcome>(
                 targets.Count == 1 ? new RequestOutcome.Rejected(RejectionCause.NotCaughtUp, "it lags") : new RequestOutcome.Done());
-        }).TransferAsync(TestHosts.MaxWait, default);
+        }).TransferAsync(MaxWait, default);
 
         Assert.Equal([new(2), new(3)], targets);
         Assert.Equal(
@@ -99,7 +99,7 @@ public sealed class ShutdownTransferTests
             targets.Add(target);
             await new TaskCompletionSource().Task.WaitAsync(cancellationToken);
             return new RequestOutcome.Done();
-        }).TransferAsync(TimeSpan.FromMilliseconds(10), default).WaitAsync(TestHosts.MaxWait);
+        }).TransferAsync(TimeSpan.FromMilliseconds(10), default).WaitAsync(MaxWait);
 
         Assert.Equal(new NodeId(2), Assert.Single(targets));
         Assert.Equal("S1 could not transfer leadership to S2: timed out", logger.LatestRecord.Message);
@@ -114,7 +114,7 @@ public sealed class ShutdownTransferTests
             targets.Add(target.Value);
             if (targets.Count == 6) stopped.SetResult();
             return Task.FromResult<RequestOutcome>(new RequestOutcome.Unknown());
-        }).RepeatWhileLeaderAsync(TimeSpan.FromMilliseconds(10), stopped.Task).WaitAsync(TestHosts.MaxWait);
+        }).RepeatWhileLeaderAsync(TimeSpan.FromMilliseconds(10), stopped.Task).WaitAsync(MaxWait);
 
         Assert.Equal([2, 3, 4, 2, 3, 4], targets);
     }

@@ -15,11 +15,11 @@ public sealed class StartChecksTests
     [InlineData("Production", "true", true)]
     public async Task Determinism_is_checked_in_Development_unless_the_option_decides(string environment, string option, bool isChecked)
     {
-        await using var hosts = await TestHosts.Start(1, (builder, section) =>
+        await using var hosts = await HostCluster.StartNew(1, (builder, section) =>
         {
             builder.Environment.EnvironmentName = environment;
             builder.Services.AddRaft(section, new NewIds());
-        }, option == "" ? [] : [("CheckDeterminism", option)]);
+        }, option == "" ? [] : [$"CheckDeterminism={option}"]);
         var node = hosts.GetService<RaftNode<Guid, int, int>>();
 
         var failure = await Xunit.Record.ExceptionAsync(() => node.ProposeAsync(1));
@@ -33,7 +33,7 @@ public sealed class StartChecksTests
     [InlineData(false, "The outbox in state.Audit or state.Mails has no handler")]
     public async Task Host_does_not_start_with_an_outbox_that_has_no_handler(bool existsAtFirst, string message)
     {
-        await using var hosts = TestHosts.Create(1, (builder, section) =>
+        await using var hosts = HostCluster.Create(1, (builder, section) =>
             builder.Services.AddRaft(section, new TwoOutboxes(existsAtFirst)).AddOutbox<string, Sender>(post => post.Mails, key => key));
 
         var refusal = await Assert.ThrowsAsync<ArgumentException>(() => hosts.First.StartAsync());
@@ -44,7 +44,8 @@ public sealed class StartChecksTests
     [Fact]
     public async Task Host_starts_if_each_of_its_outboxes_has_a_handler()
     {
-        await using var hosts = TestHosts.Create(1, (builder, section) => builder.Services.AddRaft(section, new TwoOutboxes(hasAudit: true))
+        await using var hosts = HostCluster.Create(1, (builder, section) => builder.Services
+            .AddRaft(section, new TwoOutboxes(hasAudit: true))
             .AddOutbox<string, Sender>(post => post.Mails, key => key).AddOutbox<string, Sender>(post => post.Audit!, key => key));
 
         Assert.Null(await Xunit.Record.ExceptionAsync(() => hosts.First.StartAsync()));
@@ -55,7 +56,7 @@ public sealed class StartChecksTests
     [InlineData("Development", "has started")]
     public async Task Host_needs_a_data_directory_except_in_Development(string environment, string message)
     {
-        await using var hosts = TestHosts.Create(1, (builder, section) =>
+        await using var hosts = HostCluster.Create(1, (builder, section) =>
         {
             builder.Environment.EnvironmentName = environment;
             section["AllowInMemoryStorage"] = "false";

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.IO;
 using System.Linq;
 using System.Reactive.Linq;
 using System.Threading;
@@ -17,23 +16,24 @@ public sealed class WebApplicationTests
     public async Task Leader_hands_over_while_an_open_stream_delays_the_shutdown()
     {
         await using var hosts = CreateHosts();
-        var old = await hosts.StartAll();
+        await hosts.StartAll();
+        var old = await hosts.WaitForLeader();
         using var stream = await hosts.Get(old, "/events");
         using var shutdownTimeout = new CancellationTokenSource();
 
-        var stopping = hosts[old].StopAsync(shutdownTimeout.Token);
+        var stopping = hosts.GetHost(old).StopAsync(shutdownTimeout.Token);
 
         var readiness = await hosts.CheckReadiness(old);
         Assert.Equal((HealthStatus.Unhealthy, $"{old} is stopping"), (readiness.Status, readiness.Description));
-        await WebHosts.WaitUntil(() => stopping.IsCompleted || hosts.GetNode(old).State.LeaderId.Exists(leader => leader != old));
-        Assert.Equal(1, await GetNode(hosts, old).ProposeAsync("a request that was still open"));
+        await WaitUntil(() => stopping.IsCompleted || hosts.GetNode(old).State.LeaderId.Exists(leader => leader != old));
+        Assert.Equal(1, await hosts.GetListNode(old).ProposeAsync("a request that was still open"));
         Assert.IsNotType<RequestOutcome.Done>(await hosts.GetNode(hosts.Ids.First(hosts.IsLeader)).Operators.TryTransferLeadership(old));
         Assert.False(hosts.IsLeader(old));
         Assert.False(stopping.IsCompleted);
 
         await shutdownTimeout.CancelAsync();
-        await stopping.WaitAsync(TestHosts.MaxWait);
-        Assert.Contains(hosts[old].Services.GetFakeLogCollector().GetSnapshot(), record => record.Message == $"{old} has stopped");
+        await stopping.WaitAsync(MaxWait);
+        Assert.Contains(hosts.GetLogRecords(old), record => record.Message == $"{old} has stopped");
     }
 
     [Fact]
@@ -45,7 +45,7 @@ public sealed class WebApplicationTests
         foreach (var id in hosts.Ids.Skip(1)) await hosts.GetNode(id).DisposeAsync();
 
         Assert.Equal((200, 503), await hosts.Probe(new(1)));
-        await WebHosts.WaitUntil(() => hosts.GetNode(new(1)).State.Role is Role.PreCandidate);
+        await WaitUntil(() => hosts.GetNode(new(1)).State.Role is Role.PreCandidate);
         Assert.Matches(
             @"^S1 cannot serve: no leader for [\d.]+ s; S2 and S3 are unreachable$", (await hosts.CheckReadiness(new(1))).Description);
     }
@@ -56,47 +56,42 @@ public sealed class WebApplicationTests
     {
         var (id, program) = (new NodeId(1), new SlowToRestore());
         using var restore = program.Restore;
-        var directory = Directory.CreateTempSubdirectory("rxraft-");
-        await using (var hosts = new WebHosts((services, raft) => services.AddRaft(raft, program)))
-        {
-            foreach (var node in hosts.Ids) await hosts.Start(node, node == id ? [$"DataDirectory={directory.FullName}"] : []);
-            await GetNode(hosts, id).ProposeAsync("a");
-            await hosts.GetNode(id).Operators.TryTakeSnapshot();
-            await hosts[id].StopAsync();
-            program.IsSlow = true;
+        await using var hosts = new WebHosts((services, raft) => services.AddRaft(raft, program));
+        var data = $"DataDirectory={hosts.GetPath(id)}";
+        foreach (var node in hosts.Ids) await hosts.Start(node, node == id ? [data] : []);
+        await hosts.GetListNode(id).ProposeAsync("a");
+        await hosts.GetNode(id).Operators.TryTakeSnapshot();
+        await hosts.ShutDown(id);
+        program.IsSlow = true;
 
-            await hosts.Start(id, $"DataDirectory={directory.FullName}");
-            await WebHosts.WaitUntil(() => hosts.GetNode(id).State is { StateMachine.Stall.IsSome: true, LeaderId.IsSome: true });
+        await hosts.Start(id, data);
+        await WaitUntil(() => hosts.GetNode(id).State is { StateMachine.Stall.IsSome: true, LeaderId.IsSome: true });
 
-            Assert.False(hosts.GetNode(id).State.HasAlarm(AlarmKind.StateMachineStalled));
-            Assert.Equal((200, 503), await hosts.Probe(id));
-            Assert.Contains("is still restoring the snapshot", (await hosts.CheckReadiness(id)).Description);
-            restore.Release();
-            await hosts.WaitUntilReady(id);
-        }
-
-        directory.Delete(recursive: true);
+        Assert.False(hosts.GetNode(id).State.HasAlarm(AlarmKind.StateMachineStalled));
+        Assert.Equal((200, 503), await hosts.Probe(id));
+        Assert.Contains("is still restoring the snapshot", (await hosts.CheckReadiness(id)).Description);
+        restore.Release();
+        await hosts.WaitUntilReady(id);
     }
 
     [Fact]
     public async Task Wiped_voter_is_not_ready_until_it_is_removed_and_added_again()
     {
         await using var hosts = CreateHosts();
-        var leader = await hosts.StartAll();
+        await hosts.StartAll();
+        var leader = await hosts.WaitForLeader();
         var wiped = hosts.Ids.First(id => id != leader);
 
+        await hosts.Stop(wiped);
         await hosts.Start(wiped, "Join=true");
-        await WebHosts.WaitUntil(() => hosts.GetNode(wiped).State is { LeaderId.IsSome: true, Alarms.IsEmpty: false });
+        await WaitUntil(() => hosts.GetNode(wiped).State is { LeaderId.IsSome: true, Alarms.IsEmpty: false });
 
         Assert.Equal((200, 503), await hosts.Probe(wiped));
         Assert.Matches($"has not accepted {wiped} .*IdentityRejected", (await hosts.CheckReadiness(wiped)).Description);
 
-        await ChangeAtLeader(node => node.Operators.TryRemoveMember(wiped));
-        await ChangeAtLeader(node => node.Operators.TryAddMember(wiped));
+        await hosts.RequestAtLeader(node => node.Operators.TryRemoveMember(wiped));
+        await hosts.RequestAtLeader(node => node.Operators.TryAddMember(wiped));
         await hosts.WaitUntilReady(wiped);
-
-        Task ChangeAtLeader(Func<RaftNode, Task<RequestOutcome>> change) => WebHosts.WaitUntil(
-            async () => await change(hosts.GetNode(hosts.Ids.FirstOrDefault(hosts.IsLeader, leader))) is RequestOutcome.Done);
     }
 
     [Fact]
@@ -104,18 +99,19 @@ public sealed class WebApplicationTests
     {
         using var work = new BlockingWork();
         await using var hosts = CreateHosts();
-        var leader = await hosts.StartAll("RequestTimeout=00:00:00.3", "Health:ReadTimeout=00:00:00.2");
-        var node = GetNode(hosts, hosts.Ids.First(id => id != leader));
+        await hosts.StartAll("RequestTimeout=00:00:00.3", "Health:ReadTimeout=00:00:00.2");
+        var leader = await hosts.WaitForLeader();
+        var node = hosts.GetListNode(hosts.Ids.First(id => id != leader));
         using var observer = node.UnguardedAppliedStates.Subscribe(_ => work.Run());
         try
         {
-            _ = GetNode(hosts, leader).ProposeAsync("a");
+            _ = hosts.GetListNode(leader).ProposeAsync("a");
             await Task.Run(work.WaitUntilStarted);
 
             Assert.Equal((200, 503), await hosts.Probe(node.Id));
             foreach (var request in new[] { node.ProposeAsync("b"), node.ReadAsync(state => state.Count) })
             {
-                var failure = await Assert.ThrowsAsync<RaftRequestException>(() => request.WaitAsync(TestHosts.MaxWait));
+                var failure = await Assert.ThrowsAsync<RaftRequestException>(() => request.WaitAsync(MaxWait));
                 Assert.Matches($@"the state machine of {node.Id} has applied #\d+, but #\d+ is committed", failure.Message);
             }
 
@@ -130,9 +126,6 @@ public sealed class WebApplicationTests
     }
 
     private static WebHosts CreateHosts() => new((services, raft) => services.AddRaft(raft, ListStateMachine.Instance));
-
-    private static RaftNode<Arr<string>, string, int> GetNode(WebHosts hosts, NodeId id) =>
-        (RaftNode<Arr<string>, string, int>)hosts.GetNode(id);
 
     private sealed class SlowToRestore : IStateMachine<Arr<string>, string, int>, ISerializer<Arr<string>>
     {

@@ -12,7 +12,7 @@ public sealed class ConfigurationTests : IAsyncLifetime
 
     public Task InitializeAsync() => Task.CompletedTask;
 
-    public Task DisposeAsync() => cluster.DisposeAsync();
+    public async Task DisposeAsync() => await cluster.DisposeAsync();
 
     [Theory]
     [InlineData("RequestTimeout has no limit", "RequestTimeout=-00:00:00.001")]

@@ -15,7 +15,7 @@ public sealed class OutageTests : IAsyncLifetime
 
     public Task InitializeAsync() => Task.CompletedTask;
 
-    public Task DisposeAsync() => cluster.DisposeAsync();
+    public async Task DisposeAsync() => await cluster.DisposeAsync();
 
     [Fact]
     public async Task Silo_and_client_that_start_before_the_voter_wait_and_say_so()
@@ -160,8 +160,7 @@ public sealed class OutageTests : IAsyncLifetime
     public async Task Silo_stops_when_the_voters_run_on_old_copies_of_their_files()
     {
         await (await cluster.StartSiloAsync("voter")).StopAsync();
-        var copy = Directory.CreateDirectory($"{cluster.DataDirectory}.copy").FullName;
-        foreach (var file in Directory.GetFiles(cluster.DataDirectory)) File.Copy(file, Path.Combine(copy, Path.GetFileName(file)));
+        cluster.CopyDirectory(HostCluster.S1, "copy");
         var voter = await cluster.StartSiloAsync("voter");
         var table = (await cluster.StartSiloAsync("silo", ShortRequests)).Services.GetRequiredService<IMembershipTable>();
         for (var write = 0; write < 20; write++)
@@ -169,7 +168,7 @@ public sealed class OutageTests : IAsyncLifetime
 
         await voter.StopAsync();
         Directory.Delete(cluster.DataDirectory, recursive: true);
-        Directory.Move(copy, cluster.DataDirectory);
+        Directory.Move(cluster.GetPath("copy"), cluster.DataDirectory);
         await cluster.StartSiloAsync("voter");
 
         await Wait.UntilAsync(async () => await Record.ExceptionAsync(() => table.ReadAllAsync()) is null

@@ -1,4 +1,3 @@
-using System.Collections.Generic;
 using System.Collections.Immutable;
 using System.Linq;
 using System.Net;
@@ -6,12 +5,8 @@ using System.Net.Http;
 using System.Net.Sockets;
 using System.Reactive.Disposables;
 using System.Reactive.Linq;
-using System.Threading;
 using FeatureFlags;
-using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 using RxRaft.DistributedLock;
 using RxRaft.Transport;
 
@@ -20,11 +15,10 @@ namespace RxRaft.Tool;
 /// <summary>One node with real certificates: ada is an operator, shop has some permissions, and guest is not listed.</summary>
 public sealed class AccessTests : IAsyncLifetime
 {
-    private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("rxraft-access-");
-    private readonly IPEndPoint raftAddress = FreePorts.GetEndPoint(), operatorAddress = FreePorts.GetEndPoint();
-    private readonly List<IHost> hosts = [];
+    private readonly HostCluster hosts = new(count: 1) { Options = { ["Cluster"] = "flags" } };
+    private readonly IPEndPoint operatorAddress = FreePorts.GetEndPoint();
 
-    private string Log => string.Join('\n', hosts[0].Services.GetFakeLogCollector().GetSnapshot().Select(record => record.Message));
+    private string Log => string.Join('\n', hosts.GetLogRecords().Select(record => record.Message));
 
     private string[] Secured =>
         [.. GetTls("nodes"), "Clients:ada:IsOperator=true", "Clients:shop:Write:0=settings", "Clients:shop:Read:0=main"];
@@ -34,11 +28,7 @@ public sealed class AccessTests : IAsyncLifetime
     public async Task InitializeAsync() => (await ToolRun.Run(
         "certs", "--cluster", "flags", "--nodes", "2,1", "--shared", "--clients", "ada,shop,guest", "--out", GetPath(""))).Succeeds();
 
-    public async Task DisposeAsync()
-    {
-        foreach (var host in Enumerable.Reverse(hosts)) await ((IAsyncDisposable)host).DisposeAsync();
-        directory.Delete(recursive: true);
-    }
+    public async Task DisposeAsync() => await hosts.DisposeAsync();
 
     [Fact]
     public async Task Client_can_do_only_what_its_permissions_allow()
@@ -143,8 +133,8 @@ public sealed class AccessTests : IAsyncLifetime
 
         await WaitForLogAsync("ClientLimitReached");
         Assert.Contains("largest share is that of the client 'shop'", Log);
-        await Watch(ada).FirstAsync().Timeout(Replicas.MaxWait);
-        await Watch(Resolve(ada)).FirstAsync().Timeout(Replicas.MaxWait);
+        await Watch(ada).FirstAsync().Timeout(MaxWait);
+        await Watch(Resolve(ada)).FirstAsync().Timeout(MaxWait);
 
         IObservable<bool> Watch<TState, TCommand, TResult>(IRaftClient<TState, TCommand, TResult> client) =>
             limit == "MaxObservers" ? client.States.Select(_ => true) : client.ObserveChanges().Select(_ => true);
@@ -232,7 +222,7 @@ public sealed class AccessTests : IAsyncLifetime
         (await RunAsAsync("ada", "backup", GetPath(""), "--keep", "2")).Succeeds("Saved");
 
         Assert.Equal([false, true, true], names.Select(name => File.Exists(GetPath(name))));
-        Assert.Equal(3, directory.GetFiles("*.backup").Length);
+        Assert.Equal(3, Directory.GetFiles(GetPath(""), "*.backup").Length);
     }
 
     [Fact]
@@ -266,37 +256,25 @@ public sealed class AccessTests : IAsyncLifetime
 
     private static async Task AssertRefusedAsync(string reason, Task request)
     {
-        var failure = await Assert.ThrowsAsync<RaftRequestException>(() => request.WaitAsync(Replicas.MaxWait));
+        var failure = await Assert.ThrowsAsync<RaftRequestException>(() => request.WaitAsync(MaxWait));
         Assert.Equal((RejectionCause.NotAllowed, true), (failure.Cause, failure.IsRetrySafe));
         Assert.Contains(reason, failure.Message);
     }
 
-    private async Task WaitForLogAsync(string text)
+    private Task WaitForLogAsync(string text) => WaitUntil(() => Log.Contains(text, StringComparison.Ordinal), description: text);
+
+    private async Task<IServiceProvider> StartNodeAsync(string[] settings)
     {
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
-        for (var ticks = 0; ticks < 2_000 && !Log.Contains(text, StringComparison.Ordinal); ticks++) await timer.WaitForNextTickAsync();
-        Assert.Contains(text, Log);
+        hosts.Register = (builder, section) => builder.Services.AddRaft(section, new Flags()).ServeClients().AddPart(VisitCounter.Part)
+            .AddLocks().AddWorkers().AddSettings().AddOperatorServer().Services.AddOptions<Counts>().BindConfiguration("Node");
+        var start = hosts.Start(S1, [$"OperatorListen={operatorAddress}", "Health:ReadTimeout=00:01:00", .. settings]);
+        return (await start.WaitAsync(MaxWait)).Services;
     }
 
-    private Task<IServiceProvider> StartNodeAsync(string[] settings) => StartAsync(
-        [
-            "Id=1", $"Listen={raftAddress}", $"Peers:1={raftAddress}", $"OperatorListen={operatorAddress}", "AllowInMemoryStorage=true",
-            "Health:ReadTimeout=00:01:00", .. settings,
-        ],
-        (services, section) => services.AddRaft(section, new Flags()).ServeClients().AddPart(VisitCounter.Part)
-            .AddLocks().AddWorkers().AddSettings().AddOperatorServer().Services.AddOptions<Counts>().BindConfiguration("Node"));
-
-    private Task<IServiceProvider> StartClientAsync(string name, Action<RaftClusterBuilder> add) => StartAsync(
-        [$"Addresses:0={raftAddress}", .. GetTls($"client-{name}")], (services, section) => add(services.AddRaftClient(section)));
-
-    private async Task<IServiceProvider> StartAsync(string[] settings, Action<IServiceCollection, IConfiguration> register)
+    private async Task<IServiceProvider> StartClientAsync(string name, Action<RaftClusterBuilder> add)
     {
-        var builder = Host.CreateEmptyApplicationBuilder(new());
-        builder.Logging.AddFakeLogging();
-        register(builder.Services, new ConfigurationBuilder().AddCommandLine(["Cluster=flags", .. settings]).Build());
-        hosts.Add(builder.Build());
-        await hosts[^1].StartAsync().WaitAsync(Replicas.MaxWait);
-        return hosts[^1].Services;
+        hosts.Register = (builder, section) => add(builder.Services.AddRaftClient(section));
+        return (await hosts.StartClient(GetTls($"client-{name}")).WaitAsync(MaxWait)).Services;
     }
 
     private Task<ToolRun> RunAsAsync(string name, params string[] arguments) => ToolRun.Run(
@@ -308,7 +286,7 @@ public sealed class AccessTests : IAsyncLifetime
     private RaftClientOptions GetOptions(string name) => new()
     {
         Cluster = "flags",
-        Addresses = [$"{raftAddress}"],
+        Addresses = [hosts.GetAddress(S1)],
         Tls = TlsOptions.LoadPemFiles(GetPath($"client-{name}.pem"), GetPath($"client-{name}.key"), GetPath("ca.pem")),
     };
 
@@ -318,7 +296,7 @@ public sealed class AccessTests : IAsyncLifetime
         $"Tls:CertificateAuthorityPath={GetPath("ca.pem")}",
     ];
 
-    private string GetPath(string name) => Path.Combine(directory.FullName, name);
+    private string GetPath(string name) => hosts.GetPath(name);
 
     private sealed record Visits(int Count);
 

@@ -18,7 +18,7 @@ public sealed class AddCommandTests(SingleReplica fixture) : IClassFixture<Singl
     public async Task Request_is_repeated_only_while_the_node_catches_up(
         RejectionCause cause, double silence, ulong lag, bool hasReport, string expected)
     {
-        var status = (await fixture.Replicas.RunAt(1, "status", "--json")).ReadJson<ClusterStatus>();
+        var status = (await fixture.Replicas.RunAt(S1, "status", "--json")).ReadJson<ClusterStatus>();
         var refusal = Results.Problem("the text of the refusal", statusCode: 409, extensions: [new("cause", $"{cause}")]);
         var attempts = 0;
         await using var app = WebApplication.Create(
@@ -35,7 +35,7 @@ public sealed class AddCommandTests(SingleReplica fixture) : IClassFixture<Singl
     [InlineData(60.0, "S4 does not answer at db-4:7000")]
     public async Task Replacement_asks_again_only_if_the_leader_hears_from_the_node(double silence, string expected)
     {
-        var status = (await fixture.Replicas.RunAt(1, "status", "--json")).ReadJson<ClusterStatus>();
+        var status = (await fixture.Replicas.RunAt(S1, "status", "--json")).ReadJson<ClusterStatus>();
         var attempts = 0;
         await using var app = WebApplication.Create(
             ["Urls=http://127.0.0.1:0", "hostBuilder:reloadConfigOnChange=false", "Logging:Console:LogLevel:Default=None"]);

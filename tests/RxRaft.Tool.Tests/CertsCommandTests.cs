@@ -19,11 +19,11 @@ public sealed class CertsCommandTests : IAsyncLifetime
     public async Task Cluster_runs_with_the_printed_settings_and_is_renewed_without_an_election()
     {
         foreach (var id in replicas.Ids)
-            await replicas.Start(id, [.. Regex.Matches((await Run(nodes: $"{id}", days: "1")).Output, @"Raft__Tls__([^\r\n]*)")
+            await replicas.Start(id, [.. Regex.Matches((await Run(nodes: $"{id.Value}", days: "1")).Output, @"Raft__Tls__([^\r\n]*)")
                 .Select(setting => $"Tls:{setting.Groups[1]}")]);
         await replicas.WaitUntilHealthy(3);
-        var term = replicas.GetNode(1).Status.Term;
-        var moved = new ConcurrentDictionary<(ulong, NodeId), bool>();
+        var term = replicas.GetNode(S1).Status.Term;
+        var moved = new ConcurrentDictionary<(NodeId, NodeId), bool>();
         foreach (var id in replicas.Ids)
             replicas.GetTransport(id).Events.Subscribe(raised =>
             {
@@ -33,11 +33,11 @@ public sealed class CertsCommandTests : IAsyncLifetime
 
         (await Run(days: "30")).Succeeds("Used the existing authority");
 
-        await Replicas.WaitUntil(() => Task.FromResult(moved.Count == 6));
+        await WaitUntil(() => moved.Count == 6);
         foreach (var id in replicas.Ids) await replicas.SetFlag(id, "after");
         Assert.All(replicas.Ids, id => Assert.Equal(term, replicas.GetNode(id).Status.Term));
         Assert.Matches(@"rxraft_certificate_time_left_seconds\S* 259\d{4}\b",                   // 30 days are 2,592,000 s
-            await replicas.Http.GetStringAsync($"{replicas.GetUrl(1)}/metrics"));
+            await replicas.Http.GetStringAsync($"{replicas.GetUrl(S1)}/metrics"));
     }
 
     [Fact]

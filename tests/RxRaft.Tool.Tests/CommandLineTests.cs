@@ -33,26 +33,26 @@ public sealed class CommandLineTests(SingleReplica fixture) : IClassFixture<Sing
     [Fact]
     public async Task Failures_of_the_cluster_keep_their_message()
     {
-        (await replicas.RunAt(1, "remove", "9")).Fails(ExitCode.Refused, "S9 is not a member");
-        (await replicas.RunAt(1, "add", "2", "no-port")).Fails(ExitCode.Usage, "'no-port'");
-        (await Run("snapshot", "--url", replicas.GetUrl(1))).Fails(ExitCode.NotAllowed, "RXRAFT_TOKEN");
-        (await Run("status", "--data", replicas.GetPath(1))).Fails(ExitCode.Refused, "in use");
+        (await replicas.RunAt(S1, "remove", "9")).Fails(ExitCode.Refused, "S9 is not a member");
+        (await replicas.RunAt(S1, "add", "2", "no-port")).Fails(ExitCode.Usage, "'no-port'");
+        (await Run("snapshot", "--url", replicas.GetUrl(S1))).Fails(ExitCode.NotAllowed, "RXRAFT_TOKEN");
+        (await Run("status", "--data", replicas.GetPath(S1))).Fails(ExitCode.Refused, "in use");
     }
 
     [Fact]
     public async Task Token_is_not_sent_to_another_machine_without_encryption() =>
-        (await replicas.RunAt(1, "status", "--url", "http://other.invalid")).Fails(ExitCode.Usage, "unencrypted to other.invalid");
+        (await replicas.RunAt(S1, "status", "--url", "http://other.invalid")).Fails(ExitCode.Usage, "unencrypted to other.invalid");
 
     [Fact]
     public async Task Dead_nodes_and_other_services_are_skipped() =>
-        (await replicas.RunAt(1, "snapshot", "--url", $"{replicas.GetUrl(2)},{replicas.GetUrl(1)}/flags")).Succeeds("S1 has a snapshot");
+        (await replicas.RunAt(S1, "snapshot", "--url", $"{replicas.GetUrl(S2)},{replicas.GetUrl(S1)}/flags")).Succeeds("S1 has a snapshot");
 
     [Fact]
     public async Task Change_that_may_have_arrived_is_not_sent_to_the_next_node()
     {
-        var status = (await replicas.RunAt(1, "status", "--json")).Output;
+        var status = (await replicas.RunAt(S1, "status", "--json")).Output;
         var builder = WebApplication.CreateEmptyBuilder(new());
-        builder.WebHost.UseKestrelCore().UseUrls(replicas.GetUrl(3));
+        builder.WebHost.UseKestrelCore().UseUrls(replicas.GetUrl(S3));
         await using var crashing = builder.Build();
         crashing.Run(async context =>
         {
@@ -60,30 +60,30 @@ public sealed class CommandLineTests(SingleReplica fixture) : IClassFixture<Sing
         });
         await crashing.StartAsync();
 
-        (await replicas.RunAt(1, "snapshot", "--url", replicas.GetUrl(3))).Fails(ExitCode.Unknown, "the outcome is unknown");
+        (await replicas.RunAt(S1, "snapshot", "--url", replicas.GetUrl(S3))).Fails(ExitCode.Unknown, "the outcome is unknown");
     }
 
     [Fact]
     public async Task Bootstrap_starts_a_cluster_without_a_missing_node()
     {
         await using var two = new Replicas();
-        await two.Start(1);
-        await two.Start(2);
+        await two.Start(S1);
+        await two.Start(S2);
 
-        (await two.RunAt(1, "bootstrap")).Succeeds("Created the empty cluster flags");
+        (await two.RunAt(S1, "bootstrap")).Succeeds("Created the empty cluster flags");
 
-        await two.SetFlag(2, "a");
+        await two.SetFlag(S2, "a");
     }
 
     [Fact]
     public async Task Node_halts_when_its_files_are_deleted_and_the_status_says_so()
     {
-        await using var one = new Replicas { Ids = [1] };
+        await using var one = new Replicas(count: 1);
         await one.StartAll("StopHostOnFailure=false");
 
-        File.Delete(Path.Combine(one.GetPath(1), "identity"));
+        File.Delete(Path.Combine(one.GetPath(S1), "identity"));
 
-        await Assert.ThrowsAsync<Storage.StorageFailureException>(() => one.GetNode(1).Completion.WaitAsync(Replicas.MaxWait));
-        Assert.Contains("S1 has stopped", (await one.RunAt(1, "status")).Output, StringComparison.Ordinal);
+        await Assert.ThrowsAsync<Storage.StorageFailureException>(() => one.GetNode(S1).Completion.WaitAsync(MaxWait));
+        Assert.Contains("S1 has stopped", (await one.RunAt(S1, "status")).Output, StringComparison.Ordinal);
     }
 }

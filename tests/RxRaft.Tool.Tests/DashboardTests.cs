@@ -30,12 +30,12 @@ public sealed class DashboardTests : IDisposable
 
         string[] expected =
         [
-            "data-state=\"degraded\"", " leads in term ", "Election won by S", $"<b>S{other}</b> does not answer S{follower}",
-            $"<tr data-node=\"S{other}\" data-role=\"unreachable\"", "Proposals: p99 is", "Linearizable reads: p99 is",
-            "Disk writes: p99 is", $"The cluster can take no more failures, although its size allows 1: S{other} does not answer",
+            "data-state=\"degraded\"", " leads in term ", "Election won by S", $"<b>{other}</b> does not answer {follower}",
+            $"<tr data-node=\"{other}\" data-role=\"unreachable\"", "Proposals: p99 is", "Linearizable reads: p99 is",
+            "Disk writes: p99 is", $"The cluster can take no more failures, although its size allows 1: {other} does not answer",
         ];
         var page = "";
-        await Replicas.WaitUntil(async () =>
+        await WaitUntil(async () =>
             expected.All((page = await http.GetStringAsync($"{replicas.GetUrl(follower)}/raft/dashboard")).Contains));
         Assert.DoesNotContain("secret-flag", page, StringComparison.Ordinal);
         Assert.DoesNotMatch(@"\d\d\.\d+ ms|\.\d{3} ms", page);

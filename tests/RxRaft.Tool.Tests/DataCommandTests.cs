@@ -91,12 +91,12 @@ public sealed class DataCommandTests(DataCommandTests.Service service) : IClassF
     [Fact]
     public async Task Job_is_listed_paused_run_by_hand_and_skipped()
     {
-        await Replicas.WaitUntil(async () => (await Run("jobs")).Output.Contains("waiting", StringComparison.Ordinal));
+        await WaitUntil(async () => (await Run("jobs")).Output.Contains("waiting", StringComparison.Ordinal));
         (await Run("jobs", "pause", "report")).Succeeds("Paused 'report'");
         Assert.Matches(@"^report +0 3 29 2 \* +UTC +- +- +paused by an operator at 127", (await Run("jobs")).Lines[1]);
 
         (await Run("jobs", "run", "report")).Succeeds();
-        await Replicas.WaitUntil(async () => (await Run("jobs", "history", "report")).Lines.Length == 3);
+        await WaitUntil(async () => (await Run("jobs", "history", "report")).Lines.Length == 3);
         Assert.Matches(@"completed, manual run by an operator at 127.0.0.1 +1 ", (await Run("jobs", "history", "report")).Lines[2]);
 
         (await Run("jobs", "resume", "report")).Succeeds();
@@ -164,7 +164,7 @@ public sealed class DataCommandTests(DataCommandTests.Service service) : IClassF
 
         var start = app.StartAsync(stop.Token);
 
-        await Replicas.WaitUntil(async () =>
+        await WaitUntil(async () =>
             (await ToolRun.Run("status", "--url", builder.Configuration["Urls"]!)).Output.Contains("no leader", StringComparison.Ordinal));
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => start);
@@ -226,7 +226,7 @@ public sealed class DataCommandTests(DataCommandTests.Service service) : IClassF
             App = builder.Build();
             App.MapRaft(new() { OperatorPolicy = "operators" });
             App.MapRaftDashboard(new() { OperatorPolicy = "operators" });
-            await App.StartAsync().WaitAsync(Replicas.MaxWait);
+            await App.StartAsync().WaitAsync(MaxWait);
         }
 
         public async Task DisposeAsync()

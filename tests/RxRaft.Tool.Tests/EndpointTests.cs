@@ -19,7 +19,7 @@ public sealed class EndpointTests(SingleReplica fixture) : IClassFixture<SingleR
         ["PUT members/2", "DELETE members/2", "PUT leader", "PUT snapshot", "PUT outbox", "GET backup", "PUT bootstrap"];
 
     private readonly HttpClient http = fixture.Replicas.Http;
-    private readonly string url = fixture.Replicas.GetUrl(1), otherUrl = $"http://{FreePorts.GetEndPoint()}";
+    private readonly string url = fixture.Replicas.GetUrl(S1), otherUrl = $"http://{FreePorts.GetEndPoint()}";
 
     [Theory]
     [InlineData("PUT members/two", "", 400, "The id is 'two'")]
@@ -105,7 +105,7 @@ public sealed class EndpointTests(SingleReplica fixture) : IClassFixture<SingleR
         for (var i = 0; i < 20; i++) await node.ProposeAsync(new('x', 1_000_000));      // more than the buffers of a connection take
         await using var download = await http.GetStreamAsync($"{otherUrl}/raft/backup");
 
-        await app.StopAsync().WaitAsync(Replicas.MaxWait);
+        await app.StopAsync().WaitAsync(MaxWait);
 
         await Assert.ThrowsAnyAsync<IOException>(() => download.CopyToAsync(Stream.Null));
     }

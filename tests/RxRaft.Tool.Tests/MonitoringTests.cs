@@ -86,14 +86,14 @@ public sealed class MonitoringTests(MonitoringTests.Scrape scrape) : IClassFixtu
             var tls = replicas.GetPath("tls");
             (await ToolRun.Run("certs", "--cluster", "flags", "--nodes", "1,2,3", "--out", tls)).Succeeds();
             foreach (var id in replicas.Ids)
-                await replicas.Start(id, $"Tls:CertificatePath={tls}/node-{id}.pem", $"Tls:PrivateKeyPath={tls}/node-{id}.key",
+                await replicas.Start(id, $"Tls:CertificatePath={tls}/node-{id.Value}.pem", $"Tls:PrivateKeyPath={tls}/node-{id.Value}.key",
                     $"Tls:CertificateAuthorityPath={tls}/ca.pem");
             await replicas.WaitUntilHealthy(3);
             await replicas.SetFlag(replicas.Leader, "a");
 
             var job = Find(Read("prometheus.yml"), @"job_name: (\w+)").Single().First;
             var page = "";
-            await Replicas.WaitUntil(async () =>
+            await WaitUntil(async () =>
             {
                 page = await replicas.Http.GetStringAsync($"{replicas.GetUrl(replicas.Leader)}/metrics");
                 return Regex.IsMatch(page, "^rxraft_state_room", RegexOptions.Multiline)

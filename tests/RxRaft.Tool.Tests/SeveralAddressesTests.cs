@@ -18,8 +18,8 @@ public sealed class SeveralAddressesTests(SingleReplica fixture) : IClassFixture
 
     public async Task InitializeAsync()
     {
-        var real = (await fixture.Replicas.RunAt(1, "status", "--json")).ReadJson<ClusterStatus>();
-        backup = await fixture.Replicas.Http.GetByteArrayAsync($"{fixture.Replicas.GetUrl(1)}/raft/backup?stale=true");
+        var real = (await fixture.Replicas.RunAt(S1, "status", "--json")).ReadJson<ClusterStatus>();
+        backup = await fixture.Replicas.Http.GetByteArrayAsync($"{fixture.Replicas.GetUrl(S1)}/raft/backup?stale=true");
         for (var i = 0; i < statuses.Length; i++)
         {
             statuses[i] = real with { Node = real.Node with { Id = (ulong)i + 1 } };
@@ -114,7 +114,7 @@ public sealed class SeveralAddressesTests(SingleReplica fixture) : IClassFixture
     {
         await File.WriteAllBytesAsync(file, backup);
         string[] restore = ["restore", file, "--node", "1", "--data"];
-        var address = fixture.Replicas.GetRaftAddress(1);
+        var address = fixture.Replicas.GetAddress(S1);
 
         (await ToolRun.Run([.. restore, $"{file}.1"])).Fails(ExitCode.Refused, $"S1 answers at {address}");
         (await ToolRun.Run([.. restore, $"{file}.1", "--cluster", "clone", "--address", $"2={address}"])).Fails(ExitCode.Refused, "S2");

@@ -33,7 +33,7 @@ public sealed class SlowStartTests
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
 
         var start = app.StartAsync();
-        await Replicas.WaitUntil(async () => (await Run("status")).Output.Contains("no leader", StringComparison.Ordinal));
+        await WaitUntil(async () => (await Run("status")).Output.Contains("no leader", StringComparison.Ordinal));
         (await Run("snapshot")).Fails(ExitCode.Refused, "Rejected");
         foreach (var path in new[] { "own", "own/raft/1", "unknown" })
             Assert.Equal(HttpStatusCode.ServiceUnavailable, (await http.GetAsync($"{url}/{path}")).StatusCode);

@@ -8,9 +8,9 @@ namespace RxRaft.Tool;
 /// <summary>The commands for the files of a stopped node.</summary>
 public sealed class StoppedNodeTests(SingleReplica fixture) : IClassFixture<SingleReplica>, IAsyncLifetime
 {
-    private readonly string data = fixture.Replicas.GetPath(1), scratch = fixture.Replicas.GetPath(Guid.NewGuid());
+    private readonly string data = fixture.Replicas.GetPath(S1), scratch = fixture.Replicas.GetPath(Guid.NewGuid());
 
-    public Task InitializeAsync() => fixture.Replicas.Stop(1);
+    public Task InitializeAsync() => fixture.Replicas.Stop(S1);
 
     public Task DisposeAsync() => Task.CompletedTask;
 
@@ -19,7 +19,7 @@ public sealed class StoppedNodeTests(SingleReplica fixture) : IClassFixture<Sing
     {
         (await Run("status", "--data", data)).Succeeds("S1 of cluster flags").Succeeds("intact");
         Assert.Equal(
-            [new(1, IsVoter: true, fixture.Replicas.GetRaftAddress(1))],
+            [new(1, IsVoter: true, fixture.Replicas.GetAddress(S1))],
             (await Run("members", "--data", data, "--json")).ReadJson<StoredMember[]>());
     }
 
@@ -73,7 +73,7 @@ public sealed class StoppedNodeTests(SingleReplica fixture) : IClassFixture<Sing
         await File.WriteAllTextAsync(file, "old");
 
         (await Run("backup", file, "--data", data)).Fails(ExitCode.Refused, "--force");
-        (await fixture.Replicas.RunAt(1, "backup", file, "--force")).Fails(ExitCode.Unavailable, "did not answer");
+        (await fixture.Replicas.RunAt(S1, "backup", file, "--force")).Fails(ExitCode.Unavailable, "did not answer");
         Assert.Equal(["old"], Directory.GetFiles(scratch).Select(File.ReadAllText));
 
         (await Run("backup", file, "--data", data, "--force")).Succeeds();

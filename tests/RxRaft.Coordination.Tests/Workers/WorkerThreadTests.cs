@@ -1,29 +1,28 @@
-using System.IO;
 using System.Reactive.Concurrency;
 using System.Reactive.Linq;
 using System.Reactive.Subjects;
 using System.Threading;
 using System.Threading.Tasks;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using static RxRaft.TestSupport.Waits;
 
 namespace RxRaft.Coordination;
 
 /// <summary>Real hosts, for the rules about threads. No lease expires here, however slow the machine is.</summary>
-public sealed class WorkerThreadTests : IDisposable
+public sealed class WorkerThreadTests : IAsyncLifetime
 {
-    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(1);
+    private readonly HostCluster hosts = new(count: 1, AddWorkers) { IsDurable = true };
 
-    private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("rxraft-");
-    private readonly string address = $"{FreePorts.GetEndPoint()}";
+    public Task InitializeAsync() => hosts.StartAll();
 
-    public void Dispose() => directory.Delete(recursive: true);
+    public async Task DisposeAsync() => await hosts.DisposeAsync();
 
     [Fact]
     public async Task Work_that_blocks_its_thread_delays_neither_other_partitions_nor_a_hand_over()
     {
-        using var node = await StartAsync(services => services.AddRaft(ConfigureNode));
-        using var client = await StartAsync(services => services.AddRaftClient(ConfigureClient));
+        var client = await hosts.StartClient();
         using var starting = new CountdownEvent(4);
         var work = Join(client).RunWhileOwnerAsync((_, stop) =>
         {
@@ -36,14 +35,14 @@ public sealed class WorkerThreadTests : IDisposable
         await client.StopAsync();
 
         await work.WaitAsync(MaxWait);
-        Assert.Equal(0 + 1 + 2 + 3, await Join(node).WhileOwner(owned => Observable.Return(owned.Number)).Take(4).Sum().Timeout(MaxWait));
+        var partitions = Join(hosts.First).WhileOwner(owned => Observable.Return(owned.Number));
+        Assert.Equal(0 + 1 + 2 + 3, await partitions.Take(4).Sum().Timeout(MaxWait));
     }
 
     [Fact]
     public async Task Observer_that_hangs_on_one_partition_does_not_keep_the_others_from_moving()
     {
-        using var node = await StartAsync(services => services.AddRaft(ConfigureNode));
-        using var client = await StartAsync(services => services.AddRaftClient(ConfigureClient));
+        var client = await hosts.StartClient();
         using CountdownEvent starting = new(4), hanging = new(1), released = new(1);
         using var values = new Subject<int>();
         using var work = Join(client).WhileOwner(Own).Subscribe(_ =>
@@ -55,7 +54,7 @@ public sealed class WorkerThreadTests : IDisposable
         var sending = Task.Run(() => values.OnNext(0));
         Assert.True(hanging.Wait(MaxWait));
 
-        var moved = await Join(node).WhileOwner(owned => Observable.Return(owned.Number)).Take(2).Sum().Timeout(MaxWait);
+        var moved = await Join(hosts.First).WhileOwner(owned => Observable.Return(owned.Number)).Take(2).Sum().Timeout(MaxWait);
 
         released.Signal();
         await sending;
@@ -72,8 +71,7 @@ public sealed class WorkerThreadTests : IDisposable
     [Fact]
     public async Task Lease_does_not_wait_behind_the_replies_and_timers_of_the_workers()
     {
-        using var node = await StartAsync(services => services.AddRaft(ConfigureNode));
-        using var client = await StartAsync(services => services.AddRaftClient(ConfigureClient));
+        var client = await hosts.StartClient();
         var services = client.Services.GetRequiredService<RaftWorkers>().Services;
         var opened = new TaskCompletionSource();
         services.Scheduler.Schedule(() => opened.Task.Wait(2 * MaxWait));
@@ -87,8 +85,8 @@ public sealed class WorkerThreadTests : IDisposable
     [Fact]
     public async Task Host_that_is_disposed_without_a_stop_ends_its_work_and_its_groups()
     {
-        var (node, started) = (await StartAsync(services => services.AddRaft(ConfigureNode)), new TaskCompletionSource());
-        var group = Join(node);
+        var started = new TaskCompletionSource();
+        var group = Join(hosts.First);
         var work = group.RunWhileOwnerAsync((_, stop) =>
         {
             started.TrySetResult();
@@ -96,32 +94,16 @@ public sealed class WorkerThreadTests : IDisposable
         });
         await started.Task.WaitAsync(MaxWait);
 
-        node.Dispose();
+        hosts.First.Dispose();
 
         await Task.WhenAll(work, group.DisposeAsync().AsTask()).WaitAsync(MaxWait);
     }
 
     private static WorkerGroup Join(IHost host) => host.Services.GetRequiredService<RaftWorkers>().Join("g", partitions: 4);
 
-    private static async Task<IHost> StartAsync(Func<IServiceCollection, RaftClusterBuilder> addCluster)
+    private static void AddWorkers(HostApplicationBuilder builder, IConfiguration section)
     {
-        var builder = Host.CreateEmptyApplicationBuilder(new());
-        addCluster(builder.Services).AddWorkers(new() { Lifetime = TimeSpan.FromHours(1) });
-        var host = builder.Build();
-        await host.StartAsync();
-        return host;
-    }
-
-    private void ConfigureNode(RaftOptions options)
-    {
-        (options.Cluster, options.Id, options.DataDirectory) = ("test", 1, directory.FullName);
-        options.Listen = options.Peers["1"] = address;
-        options.Storage = new() { SegmentBytes = 4 << 20 };
-    }
-
-    private void ConfigureClient(RaftClientOptions options)
-    {
-        options.Cluster = "test";
-        options.Addresses.Add(address);
+        var cluster = section["Id"] is null ? builder.Services.AddRaftClient(section) : builder.Services.AddRaft(section);
+        cluster.AddWorkers(new() { Lifetime = TimeSpan.FromHours(1) });
     }
 }

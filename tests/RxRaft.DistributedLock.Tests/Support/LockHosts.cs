@@ -1,4 +1,3 @@
-using System.Collections.Generic;
 using System.IO;
 using System.Linq;
 using System.Security.Cryptography;
@@ -9,67 +8,48 @@ using Microsoft.Extensions.Hosting;
 
 namespace RxRaft.DistributedLock;
 
-/// <summary>Creates the real hosts of one cluster, with TCP and files.</summary>
-internal sealed class LockHosts(int voters) : IDisposable
+/// <summary>The real hosts of one cluster with locks, with TCP and files.</summary>
+internal sealed class LockHosts : HostCluster
 {
-    public static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(2);
-
-    private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("rxraft-");
-
-    public string[] Addresses { get; } = [.. FreePorts.GetPorts(3).Take(voters).Select(port => $"127.0.0.1:{port}")];
-
-    /// <summary>The settings of all later hosts.</summary>
-    public Dictionary<string, string> Settings { get; } = new()
+    public LockHosts(int voters) : base(voters)
     {
-        ["Cluster"] = "test",
-        ["RequestTimeout"] = $"{MaxWait}",
-        ["Storage:SegmentBytes"] = "4194304",
-    };
+        IsDurable = true;
+        Options["RequestTimeout"] = $"{MaxWait}";
+        if (voters == 1) Options["MinElectionTimeout"] = "00:00:00.150";
+    }
 
+    /// <summary>For all later hosts.</summary>
     public TimeSpan Lifetime { get; set; } = TimeSpan.FromHours(1);
 
-    public static IHost CreateHost(string[] arguments)
+    public static IHost BuildHost(string[] arguments)
     {
-        var builder = Host.CreateEmptyApplicationBuilder(new());
-        var configuration = new ConfigurationBuilder().AddCommandLine(arguments).Build();
-        var section = configuration.GetSection("Raft");
+        var builder = Host.CreateEmptyApplicationBuilder(new() { Args = arguments });
+        var section = builder.Configuration.GetSection("Raft");
         var cluster = section["Id"] is null ? builder.Services.AddRaftClient(section) : builder.Services.AddRaft(section);
-        cluster.AddLocks(new() { Lifetime = configuration.GetValue<TimeSpan>(nameof(Lifetime)) });
+        cluster.AddLocks(new() { Lifetime = builder.Configuration.GetValue<TimeSpan>(nameof(Lifetime)) });
         return builder.Build();
     }
 
-    public IHost CreateHost(string name) => CreateHost(GetArguments(name));
+    /// <summary>Starts a <see cref="StarvedHolder"/> with the command line of a node or of a client.</summary>
+    public TestProcess StartHolder(string[] arguments) =>
+        new(Programs.Dotnet([typeof(StarvedHolder).Assembly.Location, $"Lifetime={Lifetime}", .. arguments]));
 
-    /// <param name="name">That of a voter is <c>voter-1</c>, for example.</param>
-    public string[] GetArguments(string name)
-    {
-        var all = Settings.Select(setting => $"{setting.Key}={setting.Value}");
-        var ofClient = all.Where(setting => setting.Split(':', '=')[0] is "Cluster" or "RequestTimeout" or "Tls");
-        var peers = Addresses.Select((address, i) => $"Peers:{i + 1}={address}");
-        string[] own = name.Split('-') is ["voter", var id]
-            ? [$"Id={id}", $"DataDirectory={GetPath(name)}", $"Listen=127.0.0.1:{Addresses[id[0] - '1'].Split(':')[1]}", .. peers, .. all]
-            : [.. Addresses.Select((address, i) => $"Addresses:{i}={address}"), .. ofClient];
-        return [$"Lifetime={Lifetime}", .. own.Select(setting => $"Raft:{setting}")];
-    }
-
-    public string GetPath(string name) => Path.Combine(directory.FullName, name);
-
-    public RaftLockProvider Connect(TimeSpan expiry) =>
-        RaftLockProvider.Connect(new() { Cluster = "test", Addresses = Addresses, RequestTimeout = MaxWait }, new() { Lifetime = expiry });
+    public RaftLockProvider Connect(TimeSpan expiry) => RaftLockProvider.Connect(
+        new() { Cluster = "test", Addresses = [.. Ids.Select(GetAddress)], RequestTimeout = MaxWait }, new() { Lifetime = expiry });
 
     /// <summary>Gives all later hosts one certificate, which is its own authority and names all voters.</summary>
     public void UseTls()
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var (request, names) = (new CertificateRequest("CN=test", key, HashAlgorithmName.SHA256), new SubjectAlternativeNameBuilder());
-        for (var id = 1; id <= voters; id++) names.AddUri(new($"rxraft://test/{id}"));
+        foreach (var id in Ids) names.AddUri(new($"rxraft://test/{id.Value}"));
         request.CertificateExtensions.Add(names.Build());
         request.CertificateExtensions.Add(X509BasicConstraintsExtension.CreateForCertificateAuthority());
         using var certificate = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(60));
-        File.WriteAllText(Settings["Tls:PrivateKeyPath"] = GetPath("key.pem"), key.ExportPkcs8PrivateKeyPem());
-        File.WriteAllText(Settings["Tls:CertificatePath"] = GetPath("certificate.pem"), certificate.ExportCertificatePem());
-        Settings["Tls:CertificateAuthorityPath"] = Settings["Tls:CertificatePath"];
+        File.WriteAllText(Options["Tls:PrivateKeyPath"] = GetPath("key.pem"), key.ExportPkcs8PrivateKeyPem());
+        File.WriteAllText(Options["Tls:CertificatePath"] = GetPath("certificate.pem"), certificate.ExportCertificatePem());
+        Options["Tls:CertificateAuthorityPath"] = Options["Tls:CertificatePath"];
     }
 
-    public void Dispose() => directory.Delete(recursive: true);
+    protected override IHost CreateHost(string[] arguments) => BuildHost([$"Lifetime={Lifetime}", .. arguments]);
 }

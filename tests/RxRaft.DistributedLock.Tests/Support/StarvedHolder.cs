@@ -15,7 +15,7 @@ internal static class StarvedHolder
 {
     public static void Main(string[] arguments)
     {
-        var host = LockHosts.CreateHost(arguments);
+        var host = LockHosts.BuildHost(arguments);
         host.Start();
         var handle = host.Services.GetRequiredService<RaftLockProvider>().CreateLock("a").Acquire();
         var lost = CancellationTokenSource.CreateLinkedTokenSource(handle.HandleLostToken).Token;

@@ -16,7 +16,6 @@ namespace RxRaft.Client;
 /// <summary>The rules of IRaftClient, as a service gets it after AddRaft and after AddRaftClient.</summary>
 public abstract class ClientContract : IDisposable
 {
-    private static readonly TimeSpan MaxWait = ServingCluster.MaxWait;
     private static readonly RaftQuery<Arr<string>, int> Count = new("count", lines => lines.Count);
     private static readonly RaftQuery<Arr<string>, double> Unserializable = new("ratio", _ => double.NaN);
     private static readonly RaftQuery<Arr<string>, int> Faulty = new("faulty", _ => throw new FormatException("out of paper"));
@@ -120,7 +119,7 @@ public abstract class ClientContract : IDisposable
         var counts = await Record(client.States.Select(latest => latest.Count));
 
         await client.ProposeInOrder(AsyncEnumerable.Repeat("c", 48)).ToListAsync();
-        await ServingCluster.WaitUntil(() => counts.Contains(50));
+        await WaitUntil(() => counts.Contains(50));
 
         Assert.Equal(2, counts.First());
         Assert.Equal(counts.Order(), counts);
@@ -134,9 +133,9 @@ public abstract class ClientContract : IDisposable
         var counts = await Record(client.Observe(Count));
 
         await client.ProposeAsync("b1");
-        await ServingCluster.WaitUntil(() => counts.Contains(2));
+        await WaitUntil(() => counts.Contains(2));
         await client.ProposeAsync("a2");
-        await ServingCluster.WaitUntil(() => results.Contains("a1a2"));
+        await WaitUntil(() => results.Contains("a1a2"));
 
         Assert.Equal(["a1", "a1a2"], results);
     }
@@ -150,7 +149,7 @@ public abstract class ClientContract : IDisposable
 
         await client.ProposeAsync("b2");
         await client.ProposeAsync("a2");
-        await ServingCluster.WaitUntil(() => all.Count >= 3 && part.Count >= 2);
+        await WaitUntil(() => all.Count >= 3 && part.Count >= 2);
 
         Assert.Equal(["a1b1", "b2", "a2"], all.Select(Describe));
         Assert.Equal(["a1", "a2"], part.Select(Describe));
@@ -208,7 +207,7 @@ public abstract class ClientContract : IDisposable
     {
         var values = new ConcurrentQueue<T>();
         source.Subscribe(values.Enqueue);
-        await ServingCluster.WaitUntil(() => !values.IsEmpty);
+        await WaitUntil(() => !values.IsEmpty);
         return values;
     }
 

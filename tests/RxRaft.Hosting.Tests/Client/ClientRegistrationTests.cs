@@ -64,7 +64,7 @@ public sealed class ClientRegistrationTests
     [Fact]
     public async Task Request_before_the_start_of_the_host_starts_the_node_once()
     {
-        await using var hosts = TestHosts.Create(1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance));
+        await using var hosts = HostCluster.Create(1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance));
         var client = hosts.GetService<IRaftClient<Arr<string>, string, int>>();
 
         Assert.Equal(1, await client.ProposeAsync("early"));

@@ -78,7 +78,7 @@ public sealed class ClientTlsTests
                 Tls = Issue("rxraft://test/1", Ours),
                 Peers = new Dictionary<NodeId, EndPoint>(),         // so that the clients learn no address past the relay
                 MaxConcurrentHandshakes = 4,
-                HandshakeTimeout = ServingCluster.MaxWait,
+                HandshakeTimeout = MaxWait,
             },
         }.StartAll();
         var delay = TimeSpan.FromMilliseconds(75);
@@ -92,7 +92,7 @@ public sealed class ClientTlsTests
                 Tls = tls,
                 OnConnectionChanged = change => Interlocked.Add(ref connected, change.IsConnected ? 1 : 0),
             });
-        await ServingCluster.WaitUntil(() => Volatile.Read(ref connected) >= 20);
+        await WaitUntil(() => Volatile.Read(ref connected) >= 20);
 
         Assert.DoesNotContain(ConnectionRejectionReason.TooManyHandshakes, cluster.GetTransport(new(1)).Counters.RejectedConnections.Keys);
     }
@@ -113,9 +113,9 @@ public sealed class ClientTlsTests
         });
 
         Save(CertificateUsage.Server);
-        await problem.Task.WaitAsync(ServingCluster.MaxWait);
+        await problem.Task.WaitAsync(MaxWait);
         var refusals = client.Alarms.Where(alarms => alarms.Any(alarm => alarm.Kind == AlarmKind.CertificateRefused));
-        await refusals.FirstAsync().ToTask(TestHosts.ContinuationScheduler).WaitAsync(ServingCluster.MaxWait);
+        await refusals.FirstAsync().ToTask(ContinuationScheduler).WaitAsync(MaxWait);
         await cluster.Stop(new(1));
         cluster.Start(new(1));
 
@@ -143,7 +143,7 @@ public sealed class ClientTlsTests
         await File.WriteAllLinesAsync(file, [issued.ExportCertificatePem(), issued.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem()]);
         await File.WriteAllTextAsync(authority, Ours.ExportCertificatePem());
         var section = TestOptions.CreateSection(
-            ("Cluster", "test"), ("Addresses:0", $"{cluster.Addresses[new(1)]}"), ("RequestTimeout", $"{ServingCluster.MaxWait}"),
+            ("Cluster", "test"), ("Addresses:0", $"{cluster.Addresses[new(1)]}"), ("RequestTimeout", $"{MaxWait}"),
             ("Tls:CertificatePath", file), ("Tls:PrivateKeyPath", file), ("Tls:CertificateAuthorityPath", authority));
         using var host = ClientContract.CreateHost(services => services.AddRaftClient(section, KeyValueStateMachine.Instance));
 

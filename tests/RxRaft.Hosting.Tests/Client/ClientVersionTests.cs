@@ -5,7 +5,6 @@ using System.Reactive.Threading.Tasks;
 using System.Text.Json;
 using System.Threading.Tasks;
 using RxRaft.Hosting;
-using static RxRaft.Client.ServingCluster;
 
 namespace RxRaft.Client;
 

@@ -17,8 +17,6 @@ namespace RxRaft.Client;
 /// <summary>In Development and in tests, a client needs no cluster.</summary>
 public sealed class LocalVoterTests
 {
-    private static readonly TimeSpan MaxWait = TestHosts.MaxWait;
-
     [Fact]
     public async Task Singleton_service_runs_and_one_warning_says_that_nothing_is_shared()
     {

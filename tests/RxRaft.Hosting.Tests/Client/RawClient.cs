@@ -19,7 +19,7 @@ internal sealed class RawClient : IAsyncDisposable
     {
         loop = welcomed.Connection.Loop = SocketNetwork.Default.StartLoop("test", welcomed.Connection.Close);
         connection = new(welcomed.Connection, welcomed.Welcome);
-        loop.Schedule(() => connection.Start(ServingCluster.MaxWait, () => LinkUrgency.Urgent, _ => { }));
+        loop.Schedule(() => connection.Start(MaxWait, () => LinkUrgency.Urgent, _ => { }));
     }
 
     public static async Task<RawClient> Connect(ServingCluster cluster, ulong node = 1)
@@ -32,7 +32,7 @@ internal sealed class RawClient : IAsyncDisposable
     {
         var hello = NodeLink.CreateHello(ServingCluster.Name, ClientVersion.Unknown);
         return SocketNetwork.Default.ConnectOnceAsync<WelcomedConnection>(
-            address, ServingCluster.MaxWait, dialed => OutboundHandshake.Begin(dialed, hello, tls), default);
+            address, MaxWait, dialed => OutboundHandshake.Begin(dialed, hello, tls), default);
     }
 
     /// <summary>Creates the first command of a session.</summary>
@@ -50,7 +50,7 @@ internal sealed class RawClient : IAsyncDisposable
     {
         var reply = new TaskCompletionSource<Reply>(TaskCreationOptions.RunContinuationsAsynchronously);
         using var sent = connection.Send(request, reply.SetResult);
-        return await reply.Task.WaitAsync(ServingCluster.MaxWait);
+        return await reply.Task.WaitAsync(MaxWait);
     }
 
     public async ValueTask DisposeAsync()

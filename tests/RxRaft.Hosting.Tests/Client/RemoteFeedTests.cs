@@ -6,7 +6,6 @@ using System.Reactive.Linq;
 using System.Reactive.Threading.Tasks;
 using System.Threading;
 using System.Threading.Tasks;
-using static RxRaft.Client.ServingCluster;
 using Item = RxRaft.FeedItem<System.Collections.Immutable.ImmutableList<string>, string, double>;
 
 namespace RxRaft.Client;

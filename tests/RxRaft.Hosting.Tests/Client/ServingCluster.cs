@@ -2,16 +2,14 @@ using System.Collections.Generic;
 using System.Linq;
 using System.Net;
 using System.Reactive.Linq;
-using System.Threading;
 using System.Threading.Tasks;
 using RxRaft.Testing;
 
 namespace RxRaft.Client;
 
-/// <summary>Key-value nodes in this process that serve remote clients over loopback. A stopped node keeps its storage.</summary>
+/// <summary>Key-value nodes without hosts that serve remote clients over loopback. A stopped node keeps its storage.</summary>
 internal sealed class ServingCluster : IAsyncDisposable
 {
-    public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
     public static readonly ClusterName Name = new("test");
 
     public static readonly RaftQuery<StringMap, string, string?> Get =
@@ -35,13 +33,6 @@ internal sealed class ServingCluster : IAsyncDisposable
     public RaftNode this[NodeId id] => running[id].Node;
 
     public TcpTransport GetTransport(NodeId id) => running[id].Transport;
-
-    public static async Task WaitUntil(Func<bool> condition)
-    {
-        using var timeout = new CancellationTokenSource(MaxWait);
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(5));
-        while (!condition()) await timer.WaitForNextTickAsync(timeout.Token);
-    }
 
     public ServingCluster StartAll()
     {

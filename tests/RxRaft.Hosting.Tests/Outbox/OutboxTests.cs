@@ -7,6 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Diagnostics.Metrics.Testing;
 using RxRaft.Testing;
+using static RxRaft.TestSupport.HostCluster;
 
 namespace RxRaft.Hosting;
 
@@ -182,7 +183,7 @@ public sealed class OutboxTests
     public async Task Handler_that_blocks_is_cancelled_by_threads_that_no_handler_can_take()
     {
         var names = new TaskCompletionSource<(string?, string?)>(TaskCreationOptions.RunContinuationsAsynchronously);
-        await using var hosts = await TestHosts.Start(1, (builder, raft) => builder.Services
+        await using var hosts = await StartNew(1, (builder, raft) => builder.Services
             .AddScoped(_ => new TestHandler((_, _, token) => Block(token)))
             .AddRaft(raft, new PostStateMachine())
             .AddOutbox<string, TestHandler>(
@@ -190,7 +191,7 @@ public sealed class OutboxTests
 
         await hosts.GetService<RaftNode<Outbox<string>, PostCommand, int>>().ProposeAsync(new(["a"]));
 
-        Assert.Equal(("raft outbox", "raft observers"), await names.Task.WaitAsync(TestHosts.MaxWait));
+        Assert.Equal(("raft outbox", "raft observers"), await names.Task.WaitAsync(MaxWait));
 
         Task Block(CancellationToken token)
         {
@@ -200,7 +201,7 @@ public sealed class OutboxTests
                 // If the token was cancelled already, the next attempt reports.
                 if (Thread.CurrentThread != handler) names.TrySetResult((handler.Name, Thread.CurrentThread.Name));
             });
-            token.WaitHandle.WaitOne(TestHosts.MaxWait);
+            token.WaitHandle.WaitOne(MaxWait);
             return Task.CompletedTask;
         }
     }
@@ -224,15 +225,15 @@ public sealed class OutboxTests
     {
         var (allBlocked, release, sent) = (new TaskCompletionSource(), new TaskCompletionSource(), new TaskCompletionSource());
         var (blockedCount, usedPool) = (0, false);
-        await using var hosts = await TestHosts.Start(1, (builder, raft) => builder.Services
+        await using var hosts = await StartNew(1, (builder, raft) => builder.Services
             .AddScoped(_ => new TestHandler((item, _, _) => item.Receiver is null ? Task.FromResult(sent.TrySetResult()) : Block(item)))
             .AddRaft(raft, new PostStateMachine()).AddOutbox<string, TestHandler>(outbox => outbox, key => new(Remove: key)));
         var node = hosts.GetService<RaftNode<Outbox<string>, PostCommand, int>>();
 
         await node.ProposeAsync(new([.. Enumerable.Repeat("@at once", 16), .. Enumerable.Repeat("@after await", 16)]));
-        await allBlocked.Task.WaitAsync(TestHosts.MaxWait);
+        await allBlocked.Task.WaitAsync(MaxWait);
         await node.ProposeAsync(new(["healthy"]));
-        await sent.Task.WaitAsync(TestHosts.MaxWait);
+        await sent.Task.WaitAsync(MaxWait);
         release.SetResult();
 
         Assert.False(usedPool);
@@ -242,7 +243,7 @@ public sealed class OutboxTests
             if (item.Receiver == "after await") await Task.Yield();
             if (Thread.CurrentThread.IsThreadPoolThread) usedPool = true;
             if (Interlocked.Increment(ref blockedCount) == 32) allBlocked.SetResult();
-            release.Task.Wait(2 * TestHosts.MaxWait);
+            release.Task.Wait(2 * MaxWait);
         }
     }
 
@@ -261,7 +262,7 @@ public sealed class OutboxTests
     [Fact]
     public async Task Host_does_not_start_if_two_outboxes_have_one_name()
     {
-        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => TestHosts.Start(1, (builder, raft) => builder.Services
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => StartNew(1, (builder, raft) => builder.Services
             .AddRaft(raft, new PostStateMachine())
             .AddOutbox<string, TestHandler>(outbox => outbox, key => new(Remove: key))
             .AddOutbox<string, TestHandler>(outbox => outbox, key => new(Remove: key))));
@@ -274,44 +275,44 @@ public sealed class OutboxTests
     public async Task Clone_under_another_name_stays_paused_until_an_operator_starts_it()
     {
         var (sent, isReceiverUp) = (new TaskCompletionSource<string>(), false);
-        using var original = Create("test");
-        await original.Start(1, 2, 3);
-        await GetNode(original, 1).ProposeAsync(new(["a"]));
-        var key = GetNode(original, 1).ReadStale().State.Items[0].Key;
-        var backup = await original.Save(await original.GetService<RaftOperations>(1).CreateBackupAsync());
-        original.Stop(1, 2, 3);
+        await using var original = Create("test");
+        await original.StartAll();
+        await GetNode(original, S1).ProposeAsync(new(["a"]));
+        var key = GetNode(original, S1).ReadStale().State.Items[0].Key;
+        var backup = await original.Save(await original.GetService<RaftOperations>(S1).CreateBackupAsync());
+        await original.Stop(S1, S2, S3);
         isReceiverUp = true;
 
-        using var clone = Create("staging");
-        await DataDirectory.RestoreAsync(backup, clone.GetPath(1), new(1), new() { Cluster = new("staging") });
-        await clone.Start(1);
-        await clone.WaitFor(1, state => state.Role is Role.Leader && state.CommitIndex == state.Log.LastIndex);
-        await clone.GetService<RaftOperations>(1).ConfirmRestoreAsync();
-        await clone.WaitFor(1, state => state.HasAlarm(AlarmKind.OutboxPaused));
+        await using var clone = Create("staging");
+        await DataDirectory.RestoreAsync(backup, clone.GetPath(S1), S1, new() { Cluster = new("staging") });
+        await clone.Start(S1);
+        await clone.WaitFor(S1, state => state.Role is Role.Leader && state.CommitIndex == state.Log.LastIndex);
+        await clone.GetService<RaftOperations>(S1).ConfirmRestoreAsync();
+        await clone.WaitFor(S1, state => state.HasAlarm(AlarmKind.OutboxPaused));
         for (var i = 0; i < 20; i++)
         {
-            await GetNode(clone, 1).ProposeAsync(new([$"{i}"]));
-            Assert.True(GetNode(clone, 1).State.HasAlarm(AlarmKind.OutboxPaused));
+            await GetNode(clone, S1).ProposeAsync(new([$"{i}"]));
+            Assert.True(GetNode(clone, S1).State.HasAlarm(AlarmKind.OutboxPaused));
         }
 
-        await clone.GetService<RaftOperations>(1).TakeSnapshotAsync();
-        backup = await clone.Save(await clone.GetService<RaftOperations>(1).CreateBackupAsync());
-        clone.Stop(1);
+        await clone.GetService<RaftOperations>(S1).TakeSnapshotAsync();
+        backup = await clone.Save(await clone.GetService<RaftOperations>(S1).CreateBackupAsync());
+        await clone.Stop(S1);
 
-        using var second = Create("staging");
-        await DataDirectory.RestoreAsync(backup, second.GetPath(1), new(1), new());
-        await second.Start(1, 2, 3);
-        for (var id = 1; id <= 3; id++) await second.WaitFor(id, state => state.Configuration == ClusterConfiguration.Of(1, 2, 3));
-        second.Stop(1, 2, 3);
-        await second.Start(2, 3);
+        await using var second = Create("staging");
+        await DataDirectory.RestoreAsync(backup, second.GetPath(S1), S1, new());
+        await second.StartAll();
+        foreach (var id in second.Ids) await second.WaitFor(id, state => state.Configuration == ClusterConfiguration.Of(1, 2, 3));
+        await second.Stop(S1, S2, S3);
+        await second.Start(S2, S3);
         await Task.WhenAny(
-            second.WaitFor(2, state => state.HasAlarm(AlarmKind.OutboxPaused)),
-            second.WaitFor(3, state => state.HasAlarm(AlarmKind.OutboxPaused))).Unwrap();
+            second.WaitFor(S2, state => state.HasAlarm(AlarmKind.OutboxPaused)),
+            second.WaitFor(S3, state => state.HasAlarm(AlarmKind.OutboxPaused))).Unwrap();
         Assert.False(sent.Task.IsCompleted);
 
-        await second.GetService<RaftOperations>(2).StartOutboxAsync();
-        Assert.Equal(key, await sent.Task.WaitAsync(TestHosts.MaxWait));
-        for (var id = 2; id <= 3; id++)
+        await second.GetService<RaftOperations>(S2).StartOutboxAsync();
+        Assert.Equal(key, await sent.Task.WaitAsync(MaxWait));
+        foreach (var id in second.Nodes)
             await second.WaitFor(id, state => !state.HasAlarm(AlarmKind.OutboxPaused) && state.CommittedMetadata.Pauses == default);
 
         DurableHosts Create(string name) => new(name)
@@ -322,7 +323,7 @@ public sealed class OutboxTests
                 .AddRaft(section, new PostStateMachine()).AddOutbox<string, TestHandler>(outbox => outbox, done => new(Remove: done)),
         };
 
-        static RaftNode<Outbox<string>, PostCommand, int> GetNode(DurableHosts hosts, int id) =>
+        static RaftNode<Outbox<string>, PostCommand, int> GetNode(DurableHosts hosts, NodeId id) =>
             hosts.GetService<RaftNode<Outbox<string>, PostCommand, int>>(id);
     }
 
@@ -330,24 +331,23 @@ public sealed class OutboxTests
     public async Task Restore_under_the_same_name_does_not_pause_the_outbox()
     {
         var (sent, isReceiverUp) = (new TaskCompletionSource<string>(), false);
-        using var hosts = new DurableHosts("shop")
+        await using var hosts = new DurableHosts("shop")
         {
             AddNode = (services, section) => services
                 .AddScoped(_ => new TestHandler((item, _, _) =>
                     isReceiverUp ? Task.FromResult(sent.TrySetResult(item.Value)) : throw new IOException()))
                 .AddRaft(section, new PostStateMachine()).AddOutbox<string, TestHandler>(outbox => outbox, done => new(Remove: done)),
         };
-        await hosts.Start(1, 2, 3);
-        await hosts.GetService<RaftNode<Outbox<string>, PostCommand, int>>(1).ProposeAsync(new(["a"]));
-        var backup = await hosts.Save(await hosts.GetService<RaftOperations>(1).CreateBackupAsync());
-        hosts.Stop(1, 2, 3);
-        for (var id = 1; id <= 3; id++) hosts.Wipe(id);
+        await hosts.StartAll();
+        await hosts.GetService<RaftNode<Outbox<string>, PostCommand, int>>(S1).ProposeAsync(new(["a"]));
+        var backup = await hosts.Save(await hosts.GetService<RaftOperations>(S1).CreateBackupAsync());
+        await hosts.Wipe(S1, S2, S3);
         isReceiverUp = true;
 
-        await DataDirectory.RestoreAsync(backup, hosts.GetPath(1), new(1), new() { Cluster = new("shop") });
-        await hosts.Start(1, 2, 3);
+        await DataDirectory.RestoreAsync(backup, hosts.GetPath(S1), S1, new() { Cluster = new("shop") });
+        await hosts.StartAll();
 
-        Assert.Equal("a", await sent.Task.WaitAsync(TestHosts.MaxWait));
+        Assert.Equal("a", await sent.Task.WaitAsync(MaxWait));
     }
 
     private static Task FailIfBad(Delivery delivery) =>

@@ -9,11 +9,11 @@ namespace RxRaft.Hosting;
 internal static class TestMetrics
 {
     /// <summary>Collects all further measurements of an instrument of a node. Default: S1.</summary>
-    public static MetricCollector<T> Collect<T>(TestHosts hosts, string instrument, NodeId? id = null) where T : struct =>
+    public static MetricCollector<T> Collect<T>(HostCluster hosts, string instrument, NodeId? id = null) where T : struct =>
         new(hosts.GetService<IMeterFactory>(id), "RxRaft", instrument);
 
     /// <summary>Returns the current values of a gauge or total of a node.</summary>
-    public static IReadOnlyList<CollectedMeasurement<long>> Observe(TestHosts hosts, string instrument, NodeId id)
+    public static IReadOnlyList<CollectedMeasurement<long>> Observe(HostCluster hosts, string instrument, NodeId id)
     {
         using var collector = Collect<long>(hosts, instrument, id);
         collector.RecordObservableInstruments();

@@ -1,6 +1,4 @@
-using System.Collections.Concurrent;
 using System.Net;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 
@@ -10,34 +8,41 @@ using Orleans.Configuration;
 namespace RxRaft.Orleans;
 
 /// <summary>Creates silos and clients in this process, for a Raft cluster whose first voter is the silo <c>voter</c>.</summary>
-public sealed class LocalCluster : IAsyncLifetime, IFatalErrorHandler, ILoggerProvider, ILogger
+public sealed class LocalCluster : HostCluster, IFatalErrorHandler
 {
-    private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("rxraft-");
-    private readonly Stack<IHost> hosts = [];
     private readonly TaskCompletionSource<string?> fatalError = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public string Address { get; } = $"{FreePorts.GetEndPoint()}";
+    public LocalCluster() : base(count: 1)
+    {
+        IsDurable = true;
+        Options["Cluster"] = "orleans";
+        Options["RequestTimeout"] = "00:02:00";
+        Options["MinElectionTimeout"] = "00:00:00.100";
+    }
 
-    public string SecondAddress { get; } = $"{FreePorts.GetEndPoint()}";
+    public string Address => GetAddress(S1);
 
-    public string DataDirectory => Path.Combine(directory.FullName, "data");
+    public string SecondAddress => GetAddress(S2);
+
+    public string DataDirectory => GetPath(S1);
 
     /// <summary>The settings of the node S1 in a cluster of two.</summary>
     public string[] FirstOfTwo => [$"Peers:2={SecondAddress}", "MinElectionTimeout=00:00:00.500"];
 
-    public string[] SecondOfTwo => [.. FirstOfTwo, "Id=2", $"Listen={SecondAddress}", $"DataDirectory={DataDirectory}.2"];
+    public string[] SecondOfTwo => [.. FirstOfTwo, "Id=2", $"Listen={SecondAddress}", $"DataDirectory={GetPath(S2)}"];
 
     /// <summary>The reason for which Orleans would have ended the process.</summary>
     public Task<string?> FatalError => fatalError.Task;
 
-    public ConcurrentQueue<string> Messages { get; } = new();
+    public IEnumerable<string> Messages =>
+        Hosts.SelectMany(host => host.Services.GetFakeLogCollector().GetSnapshot()).Select(record => record.Message);
 
     /// <summary>Creates a provider of a silo again, for a new Orleans cluster and service, so that it begins empty.</summary>
     public static T CreateProvider<T>(IHost silo, string? id = null, params object[] arguments)
     {
         id ??= $"{Guid.NewGuid()}";
-        return ActivatorUtilities.CreateInstance<T>(
-            silo.Services, [Options.Create(new ClusterOptions { ClusterId = id, ServiceId = id }), .. arguments]);
+        var options = new OptionsWrapper<ClusterOptions>(new() { ClusterId = id, ServiceId = id });
+        return ActivatorUtilities.CreateInstance<T>(silo.Services, [options, .. arguments]);
     }
 
     /// <param name="name">The name of the silo, and that of its Orleans cluster and service: the silos share only the nodes.</param>
@@ -74,65 +79,41 @@ public sealed class LocalCluster : IAsyncLifetime, IFatalErrorHandler, ILoggerPr
         return silo;
     }
 
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    public async Task DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
-        foreach (var host in hosts)
+        foreach (var host in Hosts.Reverse())
         {
             if (host.Services.GetRequiredService<IHostApplicationLifetime>() is
                 { ApplicationStarted.IsCancellationRequested: true, ApplicationStopping.IsCancellationRequested: false })
                 await host.StopAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await ((IAsyncDisposable)host).DisposeAsync();
         }
 
-        directory.Delete(recursive: true);
+        await base.DisposeAsync();
     }
 
     bool IFatalErrorHandler.IsUnexpected(Exception exception) => true;
 
     void IFatalErrorHandler.OnFatalException(object? sender, string? context, Exception? exception) => fatalError.TrySetResult(context);
 
-    ILogger ILoggerProvider.CreateLogger(string categoryName) => this;
-
-    IDisposable? ILogger.BeginScope<TState>(TState state) => null;
-
-    bool ILogger.IsEnabled(LogLevel logLevel) => true;
-
-    void ILogger.Log<TState>(
-        LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-        Messages.Enqueue(formatter(state, exception));
-
-    void IDisposable.Dispose() => Messages.Clear();
-
     internal static IRaftClient<OrleansState, OrleansCommand, Answer<bool>> GetTables(IHost host) =>
         host.Services.GetRequiredService<IRaftClient<OrleansState, OrleansCommand, Answer<bool>>>();
 
     private IHost Build(string name, string[]? settings, Action<HostApplicationBuilder> configure)
     {
-        var isVoter = name == "voter";
-        string[] own = !isVoter ? [$"Addresses:0={Address}"] :
+        var isForProviders = (settings ?? []).ToLookup(
+            setting => typeof(RaftClusteringOptions).GetProperty(setting.Split('=')[0]) is not null);
+        string[] options = [.. isForProviders[false]];
+        var raft = name == "voter"
+            ? GetNodeArguments(S1, options)
+            : GetClientArguments(options).Select(argument => argument.Replace("Raft:", "RaftClient:", StringComparison.Ordinal));
+        var builder = CreateBuilder(
         [
-            "Id=1", $"Listen={Address}", $"Peers:1={Address}", $"DataDirectory={DataDirectory}", "Storage:SegmentBytes=1048576",
-            "MinElectionTimeout=00:00:00.100",
-        ];
-        string[] all = ["Cluster=orleans", "RequestTimeout=00:02:00", .. own, .. settings ?? []];
-        var builder = Host.CreateEmptyApplicationBuilder(new()
-        {
-            Args =
-            [
-                $"--Orleans:Name={name}", $"--Orleans:ClusterId={name}", $"--Orleans:ServiceId={name}",
-                .. all.Select(setting => $"--{GetSection(setting)}:{setting}"),
-            ],
-        });
+            $"Orleans:Name={name}", $"Orleans:ClusterId={name}", $"Orleans:ServiceId={name}",
+            .. raft, .. isForProviders[true].Select(setting => $"Providers:{setting}"),
+        ]);
         builder.Services.Configure<RaftClusteringOptions>(builder.Configuration.GetSection("Providers"));
-        builder.Logging.AddProvider(this);
         configure(builder);
-        hosts.Push(builder.Build());
-        return hosts.Peek();
-
-        string GetSection(string setting) =>
-            typeof(RaftClusteringOptions).GetProperty(setting.Split('=')[0]) is not null ? "Providers" : isVoter ? "Raft" : "RaftClient";
+        return Add(builder.Build());
     }
 }
 
@@ -146,5 +127,5 @@ public sealed class SharedSilo : IAsyncLifetime
     public async Task InitializeAsync() =>
         Host = await cluster.StartSiloAsync("voter", configure: silo => silo.AddRaftGrainStorage("other"));
 
-    public Task DisposeAsync() => cluster.DisposeAsync();
+    public async Task DisposeAsync() => await cluster.DisposeAsync();
 }

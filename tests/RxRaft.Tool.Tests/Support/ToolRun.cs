@@ -8,7 +8,7 @@ internal sealed record ToolRun(ExitCode Code, string Output, string Errors)
     public static async Task<ToolRun> Run(params string[] args)
     {
         using StringWriter output = new(), errors = new();
-        var code = await Program.RunAsync(args, output, errors).WaitAsync(Replicas.MaxWait);
+        var code = await Program.RunAsync(args, output, errors).WaitAsync(MaxWait);
         return new((ExitCode)code, $"{output}", $"{errors}");
     }
 

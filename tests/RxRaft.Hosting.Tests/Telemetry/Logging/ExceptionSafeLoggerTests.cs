@@ -17,16 +17,16 @@ public sealed class ExceptionSafeLoggerTests
     {
         var (provider, service) = (new ThrowingLoggerProvider(), new ServiceState());
         var dataDirectory = Directory.CreateTempSubdirectory("rxraft-hosting-").FullName;
-        await using var hosts = TestHosts.Create(1, (builder, raft) =>
+        await using var hosts = HostCluster.Create(1, (builder, raft) =>
         {
             builder.Services.AddSingleton(service);
             builder.Services.AddRaft(raft, ListStateMachine.Instance).AddLeaderService<FailsOnce>();
             builder.Logging.AddProvider(provider);
-        }, ("DataDirectory", dataDirectory));
+        }, $"DataDirectory={dataDirectory}");
 
         await hosts.StartFirstAndPropose();
-        await service.HasRunAgain.Task.WaitAsync(TestHosts.MaxWait);
-        await hosts.First.StopAsync().WaitAsync(TestHosts.MaxWait);
+        await service.HasRunAgain.Task.WaitAsync(MaxWait);
+        await hosts.First.StopAsync().WaitAsync(MaxWait);
 
         Assert.True(provider.Exceptions > 10);
         FileStorage.Open(dataDirectory, new ClusterName("test"), new NodeId(1)).Dispose();        // throws if it is still in use
@@ -37,15 +37,15 @@ public sealed class ExceptionSafeLoggerTests
     public async Task Halted_node_stops_its_host_although_the_log_throws()
     {
         using var restore = Disposable.Create(() => Environment.ExitCode = 0);
-        await using var hosts = await TestHosts.Start(1, (builder, raft) =>
+        await using var hosts = await HostCluster.StartNew(1, (builder, raft) =>
         {
             builder.Services.AddRaft(raft, ListStateMachine.Instance);
             builder.Logging.AddProvider(new ThrowingLoggerProvider());
         });
 
         await Assert.ThrowsAnyAsync<Exception>(
-            () => hosts.GetNode().ProposeAsync(ListStateMachine.HaltingCommand).WaitAsync(TestHosts.MaxWait));
-        await hosts.GetService<RaftHost>().Monitoring.WaitAsync(TestHosts.MaxWait);
+            () => hosts.GetListNode().ProposeAsync(ListStateMachine.HaltingCommand).WaitAsync(MaxWait));
+        await hosts.GetService<RaftHost>().Monitoring.WaitAsync(MaxWait);
 
         Assert.True(hosts.GetService<IHostApplicationLifetime>().ApplicationStopping.IsCancellationRequested);
         Assert.Equal(1, Environment.ExitCode);

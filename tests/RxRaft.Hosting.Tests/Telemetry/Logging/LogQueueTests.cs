@@ -12,12 +12,12 @@ public sealed class LogQueueTests
     {
         using var outputIsRead = new ManualResetEventSlim();
         var hasGivenUp = false;
-        await using var hosts = TestHosts.Create(1, (builder, raft) =>
+        await using var hosts = HostCluster.Create(1, (builder, raft) =>
         {
             builder.Services.AddRaft(raft, ListStateMachine.Instance);
             builder.Services.Configure<FakeLogCollectorOptions>(options => options.OutputSink = line =>
             {
-                if (line.Contains("ElectionWon", StringComparison.Ordinal)) hasGivenUp = !outputIsRead.Wait(TestHosts.MaxWait);
+                if (line.Contains("ElectionWon", StringComparison.Ordinal)) hasGivenUp = !outputIsRead.Wait(MaxWait);
             });
         });
 

@@ -14,13 +14,13 @@ public sealed class NodeEventLoggerTests
     [Fact]
     public async Task Reasons_are_logged_from_the_start_with_node_term_and_kind_as_fields()
     {
-        await using var hosts = await TestHosts.Start(1, (builder, raft) => builder.Services.AddRaft(raft));
-        await hosts.GetService<RaftNode>().Transitions
-            .FirstAsync(step => step.State.CommitIndex > LogIndex.Zero).Timeout(TestHosts.MaxWait).ToTask(TestHosts.ContinuationScheduler);
+        await using var hosts = await HostCluster.StartNew(1, (builder, raft) => builder.Services.AddRaft(raft));
+        await hosts.GetNode().Transitions
+            .FirstAsync(step => step.State.CommitIndex > LogIndex.Zero).Timeout(MaxWait).ToTask(ContinuationScheduler);
 
         var records = hosts.GetLogRecords().Where(record => record.Category == LogMessages.NodeCategory).ToList();
         var won = Assert.Single(records, record => record.GetStructuredStateValue("Kind") == "ElectionWon");
-        var term = $"{hosts.GetService<RaftNode>().Status.Term}";
+        var term = $"{hosts.GetNode().Status.Term}";
         Assert.StartsWith($"S1 {term} ElectionWon: Election won by S1 in {term}: votes from S1 ", won.Message, StringComparison.Ordinal);
         Assert.Equal(
             (LogLevel.Information, "S1", term), (won.Level, won.GetStructuredStateValue("Node"), won.GetStructuredStateValue("Term")));
@@ -72,7 +72,7 @@ public sealed class NodeEventLoggerTests
     [Fact]
     public async Task Transport_events_are_logged_with_their_kind()
     {
-        await using var hosts = await TestHosts.Start(3, (builder, raft) => builder.Services.AddRaft(raft));
+        await using var hosts = await HostCluster.StartNew(3, (builder, raft) => builder.Services.AddRaft(raft));
         await hosts.WaitForLeader();
 
         Assert.All(hosts.Ids, id => Assert.Contains(hosts.GetLogRecords(id), record =>

@@ -15,7 +15,7 @@ public sealed class ExceptionSafeTelemetryTests
     [Fact]
     public async Task Exceptions_of_a_metrics_listener_are_ignored()
     {
-        await using var hosts = TestHosts.Create(1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance));
+        await using var hosts = HostCluster.Create(1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance));
         var meterFactory = hosts.GetService<IMeterFactory>();
         using var listener = new MeterListener
         {
@@ -44,11 +44,11 @@ public sealed class ExceptionSafeTelemetryTests
             ExceptionRecorder = (Activity _, Exception _, ref TagList _) => Throw(),
         };
         ActivitySource.AddActivityListener(listener);
-        await using var hosts = await TestHosts.Start(1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance));
-        var node = hosts.GetNode();
+        await using var hosts = await HostCluster.StartNew(1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance));
+        var node = hosts.GetListNode();
 
-        using (new Activity("throw at start").Start()) Assert.Equal(1, await node.ProposeAsync("a").WaitAsync(TestHosts.MaxWait));
-        using (new Activity("throw at end").Start()) Assert.Equal(2, await node.ProposeAsync("b").WaitAsync(TestHosts.MaxWait));
+        using (new Activity("throw at start").Start()) Assert.Equal(1, await node.ProposeAsync("a").WaitAsync(MaxWait));
+        using (new Activity("throw at end").Start()) Assert.Equal(2, await node.ProposeAsync("b").WaitAsync(MaxWait));
         var failure = await Assert.ThrowsAsync<ArgumentException>(() => node.ProposeAsync(ListStateMachine.UnserializableCommand));
 
         Assert.Equal((ListStateMachine.UnserializableCommand, 3), (failure.InnerException!.Message, exceptions));

@@ -58,11 +58,11 @@ public sealed class NodeGaugesTests : IDisposable
     [Fact]
     public async Task Gauges_of_a_cluster_show_its_leader_members_and_indexes()
     {
-        await using var hosts = await TestHosts.Start(3, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance));
+        await using var hosts = await HostCluster.StartNew(3, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance));
         var leader = await hosts.WaitForLeader();
-        await hosts.GetNode(leader).ProposeAsync("a").WaitAsync(TestHosts.MaxWait);
+        await hosts.GetListNode(leader).ProposeAsync("a").WaitAsync(MaxWait);
         await hosts.WaitForApplied(leader, 3);
-        var state = hosts.GetService<RaftNode>(leader).State;
+        var state = hosts.GetNode(leader).State;
 
         Assert.Equal((long)state.CurrentTerm.Value, Assert.Single(Observe(hosts, "rxraft.term", leader)).Value);
         Assert.InRange(Assert.Single(Observe(hosts, "rxraft.applied.index", leader)).Value, 3, 100);
@@ -78,7 +78,7 @@ public sealed class NodeGaugesTests : IDisposable
         Assert.All(["rxraft.entry.unapplied", "rxraft.backlog.size", "rxraft.proposal.pending", "rxraft.read.pending"],
             instrument => Assert.InRange(Assert.Single(Observe(hosts, instrument, leader)).Value, 0, 100_000));
 
-        await hosts[leader].StopAsync();
+        await hosts.GetHost(leader).StopAsync();
         Assert.Empty(Observe(hosts, "rxraft.role", leader));
     }
 

@@ -20,11 +20,11 @@ public sealed class NodeTelemetryTests
             ActivityStopped = activities.Enqueue,
         };
         ActivitySource.AddActivityListener(listener);
-        await using var hosts = await TestHosts.Start(1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance));
-        var node = hosts.GetNode();
+        await using var hosts = await HostCluster.StartNew(1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance));
+        var node = hosts.GetListNode();
 
         using var caller = new Activity("a request").Start();
-        await node.ProposeAsync("a").WaitAsync(TestHosts.MaxWait);
+        await node.ProposeAsync("a").WaitAsync(MaxWait);
         await Assert.ThrowsAsync<ArgumentException>(() => node.ProposeAsync(ListStateMachine.UnserializableCommand));
 
         Assert.Equal(2, activities.Count);
@@ -40,7 +40,7 @@ public sealed class NodeTelemetryTests
     [Fact]
     public async Task Proposals_are_not_measured_without_a_listener()
     {
-        await using var hosts = await TestHosts.Start(1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance));
+        await using var hosts = await HostCluster.StartNew(1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance));
 
         Assert.False(hosts.GetService<RaftHost>().Running!.Telemetry.MeasuresProposals);
     }

@@ -14,17 +14,17 @@ public sealed class RaftMetricsTests
     [Fact]
     public async Task Proposals_are_counted_and_timed_by_outcome()
     {
-        await using var hosts = await TestHosts.Start(1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance));
-        var node      = hosts.GetNode();
+        await using var hosts = await HostCluster.StartNew(1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance));
+        var node      = hosts.GetListNode();
         var counts    = Collect<long>(hosts, "rxraft.proposals");
         var durations = Collect<double>(hosts, "rxraft.proposal.duration");
         var tooLong   = new string('x', 2 << 20);
 
-        await node.ProposeAsync("a").WaitAsync(TestHosts.MaxWait);
-        await node.TryProposeAsync("b").WaitAsync(TestHosts.MaxWait);
+        await node.ProposeAsync("a").WaitAsync(MaxWait);
+        await node.TryProposeAsync("b").WaitAsync(MaxWait);
         await Assert.ThrowsAsync<ArgumentException>(() => node.ProposeAsync(ListStateMachine.UnserializableCommand));
-        await Assert.ThrowsAsync<RaftRequestException>(() => node.ProposeAsync(tooLong).WaitAsync(TestHosts.MaxWait));
-        Assert.IsType<RequestOutcome<int>.Rejected>(await node.TryProposeAsync(tooLong).WaitAsync(TestHosts.MaxWait));
+        await Assert.ThrowsAsync<RaftRequestException>(() => node.ProposeAsync(tooLong).WaitAsync(MaxWait));
+        Assert.IsType<RequestOutcome<int>.Rejected>(await node.TryProposeAsync(tooLong).WaitAsync(MaxWait));
 
         string[] outcomes = ["applied", "applied", "failed", "rejected", "rejected"];
         Assert.Equal(outcomes, GetEvents(counts).Order());
@@ -35,17 +35,17 @@ public sealed class RaftMetricsTests
     [Fact]
     public async Task Elections_and_pre_votes_are_counted_by_reason()
     {
-        await using var hosts = TestHosts.Create(3, (builder, raft) => builder.Services.AddRaft(raft));
+        await using var hosts = HostCluster.Create(3, (builder, raft) => builder.Services.AddRaft(raft));
         var elections = hosts.Ids.Select(id => Collect<long>(hosts, "rxraft.elections", id)).ToList();
         var won       = hosts.Ids.Select(id => Collect<long>(hosts, "rxraft.election.wins", id)).ToList();
         var preVotes  = hosts.Ids.Select(id => Collect<long>(hosts, "rxraft.pre_votes", id)).ToList();
-        foreach (var id in hosts.Ids) await hosts[id].StartAsync();
+        foreach (var id in hosts.Ids) await hosts.GetHost(id).StartAsync();
 
         var leader = await hosts.WaitForLeader();
         Assert.Contains(GetReasons(elections), reason => reason is "no_leader" or "undecided");
         Assert.DoesNotContain("transfer", GetReasons(elections));
 
-        await hosts[leader].StopAsync();
+        await hosts.GetHost(leader).StopAsync();
         await hosts.WaitForLeader(leader);
         Assert.Single(GetReasons(elections), "transfer");
         Assert.Equal(2, won.Sum(node => GetEvents(node).Count()));
@@ -58,15 +58,15 @@ public sealed class RaftMetricsTests
     [InlineData(false, "connection_refused")]
     public async Task Pre_vote_after_the_loss_of_a_leader_names_the_reason(bool isSilent, string reason)
     {
-        await using var hosts = TestHosts.Create(
-            3, (builder, raft) => builder.Services.AddRaft(raft), ("TransferLeadershipOnShutdown", "false"));
+        await using var hosts = HostCluster.Create(
+            3, (builder, raft) => builder.Services.AddRaft(raft), "TransferLeadershipOnShutdown=false");
         var preVotes = hosts.Ids.Select(id => Collect<long>(hosts, "rxraft.pre_votes", id)).ToList();
-        foreach (var id in hosts.Ids) await hosts[id].StartAsync();
+        foreach (var id in hosts.Ids) await hosts.GetHost(id).StartAsync();
         var leader = await hosts.WaitForLeader();
 
         if (isSilent)
             foreach (var id in hosts.Ids) hosts.GetService<TcpTransport>(id).RemovePeer(leader);
-        await hosts[leader].StopAsync();
+        await hosts.GetHost(leader).StopAsync();
         await hosts.WaitForLeader(leader);
 
         Assert.Contains(reason, GetReasons(preVotes));
@@ -75,11 +75,11 @@ public sealed class RaftMetricsTests
     [Fact]
     public async Task Writes_to_the_storage_are_timed()
     {
-        await using var hosts = TestHosts.Create(1, (builder, raft) => builder.Services.AddRaft(raft));
+        await using var hosts = HostCluster.Create(1, (builder, raft) => builder.Services.AddRaft(raft));
         var durations = Collect<double>(hosts, "rxraft.storage.write.duration");
         await hosts.First.StartAsync();
 
-        await durations.WaitForMeasurementsAsync(2, TestHosts.MaxWait);            // the vote and the first entry
+        await durations.WaitForMeasurementsAsync(2, MaxWait);            // the vote and the first entry
 
         Assert.All(durations.GetMeasurementSnapshot(), duration => Assert.InRange(duration.Value, 0, 60));
     }
@@ -95,7 +95,7 @@ public sealed class RaftMetricsTests
             meterTags.Add(string.Join(", ", (instrument.Meter.Tags ?? []).Select(tag => $"{tag.Key} {tag.Value}")));
         };
         listener.Start();
-        await using var hosts = await TestHosts.Start(1, (builder, raft) => builder.Services.AddRaft(raft));
+        await using var hosts = await HostCluster.StartNew(1, (builder, raft) => builder.Services.AddRaft(raft));
 
         Assert.Equal("rxraft.cluster.name test, rxraft.node.id 1", Assert.Single(meterTags));
     }
@@ -106,7 +106,7 @@ public sealed class RaftMetricsTests
     public async Task Counters_are_0_for_every_attribute_value_before_their_first_event(bool listenerStartsFirst)
     {
         string[] names = ["elections", "election.wins", "pre_votes", "proposals", "transport.connection.rejected"];
-        await using var hosts = TestHosts.Create(3, (builder, raft) => builder.Services.AddRaft(raft));
+        await using var hosts = HostCluster.Create(3, (builder, raft) => builder.Services.AddRaft(raft));
         if (!listenerStartsFirst) await hosts.First.StartAsync();                   // alone, it waits for the bootstrap
         var collectors = names.Select(name => Collect<long>(hosts, $"rxraft.{name}")).ToList();
         if (listenerStartsFirst) await hosts.First.StartAsync();
@@ -121,7 +121,7 @@ public sealed class RaftMetricsTests
     [Fact]
     public async Task Election_before_the_start_of_the_listener_is_counted()
     {
-        await using var hosts = TestHosts.Create(1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance));
+        await using var hosts = HostCluster.Create(1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance));
         await hosts.StartFirstAndPropose();
 
         Assert.NotEmpty(GetEvents(Collect<long>(hosts, "rxraft.election.wins")));
@@ -130,7 +130,7 @@ public sealed class RaftMetricsTests
     [Fact]
     public async Task Instruments_follow_the_conventions_of_OpenTelemetry()
     {
-        await using var hosts = await TestHosts.Start(1, (builder, raft) => builder.Services.AddRaft(raft));
+        await using var hosts = await HostCluster.StartNew(1, (builder, raft) => builder.Services.AddRaft(raft));
         var all = new List<Instrument>();
         using (var listener = new MeterListener { InstrumentPublished = (instrument, _) => all.Add(instrument) }) listener.Start();
         all.RemoveAll(instrument => instrument.Meter.Name != "RxRaft");

@@ -38,7 +38,7 @@ public sealed class TransportMetricsTests
     [Fact]
     public async Task Messages_of_a_cluster_are_counted_in_both_directions()
     {
-        await using var hosts = await TestHosts.Start(3, (builder, raft) => builder.Services.AddRaft(raft));
+        await using var hosts = await HostCluster.StartNew(3, (builder, raft) => builder.Services.AddRaft(raft));
         var leader = await hosts.WaitForLeader();
 
         Assert.All(["rxraft.transport.io", "rxraft.transport.messages"], instrument =>
@@ -57,12 +57,12 @@ public sealed class TransportMetricsTests
     [Fact]
     public async Task Queued_messages_are_shown_for_each_peer_until_the_node_stops()
     {
-        await using var hosts = TestHosts.Create(3, (builder, raft) => builder.Services.AddRaft(raft));
+        await using var hosts = HostCluster.Create(3, (builder, raft) => builder.Services.AddRaft(raft));
         await hosts.First.StartAsync();                             // the other hosts never start, so that messages to them wait
 
-        await hosts.GetService<RaftNode>().Transitions
+        await hosts.GetNode().Transitions
             .FirstAsync(_ => hosts.GetService<TcpTransport>().SendQueueSizes.Values.All(queue => queue.Messages > 0))
-            .Timeout(TestHosts.MaxWait).ToTask(TestHosts.ContinuationScheduler);
+            .Timeout(MaxWait).ToTask(ContinuationScheduler);
 
         Assert.Equal(["2 1", "3 1"], GetQueues("rxraft.transport.queue.length"));
         Assert.Equal(["2 0", "3 0"], GetQueues("rxraft.transport.queue.size"));
