@@ -1,6 +1,4 @@
-using System.Collections.Generic;
 using System.Linq;
-using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.EntityFrameworkCore;
 using Workers;
@@ -12,8 +10,9 @@ namespace RxRaft.DistributedLock;
 public sealed class PostgresTests : IAsyncLifetime
 {
     private readonly PostgresServer server = new();
-    private readonly int nodePort = FreePorts.GetEndPoint().Port;
-    private readonly List<TestProcess> processes = [];
+    private readonly ProcessCluster processes = new();
+
+    private string NodeAddress => $"127.0.0.1:{processes.GetPeerPort("node")}";
 
     private string Connection => $"Host=127.0.0.1;Port={server.Port};Username=test;Database=billing";
 
@@ -21,7 +20,7 @@ public sealed class PostgresTests : IAsyncLifetime
 
     public Task DisposeAsync()
     {
-        foreach (var process in processes) process.Dispose();
+        processes.Dispose();
         return server.StopAsync();
     }
 
@@ -30,9 +29,9 @@ public sealed class PostgresTests : IAsyncLifetime
     {
         await using BillingDb db = Connect(), blocker = Connect();
         await db.Database.EnsureCreatedAsync();
-        Start("--Role=node", "--environment=Development", "--Raft:Id=1", $"--Raft:Listen=127.0.0.1:{nodePort}",
-            $"--Raft:Peers:1=127.0.0.1:{nodePort}", "--Raft:OperatorListen=127.0.0.1:0");
-        var paused = StartWorker("A");
+        Start("node", "--Role=node", "--environment=Development", "--Raft:Id=1", $"--Raft:Listen={NodeAddress}",
+            $"--Raft:Peers:1={NodeAddress}", "--Raft:OperatorListen=127.0.0.1:0");
+        StartWorker("A");
         StartWorker("B");
 
         // Within its transactions. A lock on the table holds them up, after they have locked their fences.
@@ -41,7 +40,7 @@ public sealed class PostgresTests : IAsyncLifetime
         {
             await blocker.Database.ExecuteSqlAsync($"LOCK TABLE \"Invoices\"");
             await WaitUntilAsync("A waits for the lock", () => CountWaitingInserts() > 0);
-            await SignalAsync("STOP");
+            await processes.SendSignalAsync("A", "STOP");
         }
 
         await ContinueAfterTakeoverAsync();
@@ -50,7 +49,7 @@ public sealed class PostgresTests : IAsyncLifetime
         for (var pauses = 0; db.Progress.Sum(row => row.Rejected) == 0; pauses++)
         {
             Assert.True(pauses < 5, "No write of A was rejected");
-            await SignalAsync("STOP");
+            await processes.SendSignalAsync("A", "STOP");
             await ContinueAfterTakeoverAsync();
         }
 
@@ -63,33 +62,35 @@ public sealed class PostgresTests : IAsyncLifetime
             SELECT pid FROM pg_stat_activity WHERE application_name = 'A' AND wait_event_type = 'Lock' AND query LIKE '%INSERT%Invoices%'
             """).ToList().Count;
 
-        Task SignalAsync(string signal) => Programs.Create("sh", "-c", $"kill -{signal} {paused.Id}").RunAsync();
-
         async Task ContinueAfterTakeoverAsync()
         {
             await WaitUntilAsync("B serves all queues", () => CountQueues("B") == QueueWorker.Queues);
-            await SignalAsync("CONT");
+            await processes.SendSignalAsync("A", "CONT");
             await WaitUntilAsync("A has its share again", () => CountQueues("A") == 6);
         }
     }
 
     private async Task WaitUntilAsync(string goal, Func<bool> holds)
     {
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(200));
-        for (var ticks = 0; !holds(); await timer.WaitForNextTickAsync())
-            if (++ticks > 1_000) Assert.Fail($"Never true: {goal}\n{string.Join('\n', processes.Select(process => process.GetText()))}");
+        try
+        {
+            await WaitUntil(holds, TimeSpan.FromSeconds(200));
+        }
+        catch (TimeoutException)
+        {
+            Assert.Fail($"Never true: {goal}\n{string.Join('\n', processes.Names.SelectMany(processes.GetLog))}");
+        }
     }
 
     private BillingDb Connect() => new(new DbContextOptionsBuilder<BillingDb>().UseNpgsql(Connection).Options);
 
-    private TestProcess StartWorker(string name) =>
-        Start("--Role=worker", $"--Name={name}", $"--Postgres={Connection};Application Name={name}",
-            $"--Raft:Addresses:0=127.0.0.1:{nodePort}");
+    private void StartWorker(string name) =>
+        Start(name, "--Role=worker", $"--Name={name}", $"--Postgres={Connection};Application Name={name}",
+            $"--Raft:Addresses:0={NodeAddress}");
 
-    private TestProcess Start(params string[] settings)
+    private void Start(string name, params string[] settings)
     {
         string[] common = [typeof(BillingDb).Assembly.Location, "--Raft:Cluster=billing", "--Logging:LogLevel:Default=Warning"];
-        processes.Add(new(Programs.Dotnet([.. common, .. settings])));
-        return processes[^1];
+        processes.Start(name, Programs.Dotnet([.. common, .. settings]));
     }
 }

@@ -6,7 +6,7 @@ namespace RxRaft.Orleans;
 [Trait(Category.Name, Category.Slow)]
 public sealed class SurvivalTests(ITestOutputHelper output) : IAsyncLifetime
 {
-    private ProcessCluster cluster = null!;
+    private SiloCluster cluster = null!;
     private CounterLoad? load;
 
     public Task InitializeAsync() => Task.CompletedTask;
@@ -14,9 +14,10 @@ public sealed class SurvivalTests(ITestOutputHelper output) : IAsyncLifetime
     public async Task DisposeAsync()
     {
         if (load is not null) await load.DisposeAsync();
-        foreach (var silo in cluster.EverStarted)       // shown only if the test fails
+        foreach (var name in cluster.Names)       // shown only if the test fails
         {
-            foreach (var line in silo.Log.TakeLast(40)) output.WriteLine($"{silo.Name} {line[..Math.Min(line.Length, 400)]}");
+            foreach (var line in cluster.GetRuns(name).SelectMany(run => run.GetLines().TakeLast(40)))
+                output.WriteLine($"{name} {line[..Math.Min(line.Length, 400)]}");
         }
 
         await cluster.DisposeAsync();

@@ -13,16 +13,17 @@ namespace RxRaft.Samples;
 [Collection("real time")]
 public sealed class NodeProgramTests : IDisposable
 {
-    private readonly string root = Directory.CreateTempSubdirectory("rxraft-console-").FullName;
+    private readonly ProcessCluster processes = new();
+
+    private string Root => processes.RootDirectory;
 
     [Fact]
     [Trait(Category.Name, Category.Slow)]
     public async Task Killed_leader_is_replaced_and_recovers_from_its_storage_after_restart()
     {
-        var cluster = FormatCluster(FreePorts.GetPorts(3));
-        using var first  = Start(1, cluster);
-        using var second = Start(2, cluster);
-        using var third  = Start(3, cluster);
+        var first  = Start(1, of: 3);
+        var second = Start(2, of: 3);
+        var third  = Start(3, of: 3);
         TestProcess[] nodes = [first, second, third];
         await Task.WhenAll(nodes.Select(node => node.WaitForLine("Listening on .*: new$")));
 
@@ -37,7 +38,7 @@ public sealed class NodeProgramTests : IDisposable
         var (newLeader, newTerm) = ParseLeader(await others[0].WaitForLine($@"(S[^{oldLeader}]) is leader of T(\d+)"));
         Assert.True(newLeader != oldLeader && newTerm > oldTerm, $"S{oldLeader} led T{oldTerm}, then S{newLeader} led T{newTerm}");
 
-        using var restarted = Start(oldLeader, cluster);
+        var restarted = Start(oldLeader, of: 3);
         await restarted.WaitForLine($@"S{oldLeader} +Listening on .*: recovered T\d+, \d\d+ entries");
         await restarted.ExecuteCommand("count", "110$");
 
@@ -49,7 +50,7 @@ public sealed class NodeProgramTests : IDisposable
     [Trait(Category.Name, Category.Slow)]
     public async Task Child_processes_end_when_the_process_of_the_cluster_is_killed()
     {
-        using var cluster = SampleProcess.Start("cluster", "--processes", "2", "--data", Path.Combine(root, "cluster"));
+        using var cluster = SampleProcess.Start("cluster", "--processes", "2", "--data", Path.Combine(Root, "cluster"));
         var pid = int.Parse((await cluster.WaitForLine(@"S2: process (\d+) started")).Groups[1].Value);
         using var child = Process.GetProcessById(pid);
         await cluster.ExecuteCommand("propose 3", "the count is 3$");
@@ -62,9 +63,8 @@ public sealed class NodeProgramTests : IDisposable
     [Trait(Category.Name, Category.Slow)]
     public async Task Leader_transfers_leadership_on_quit_and_node_survives_end_of_input()
     {
-        var cluster = FormatCluster(FreePorts.GetPorts(2));
-        using var first  = Start(1, cluster);
-        using var second = Start(2, cluster);
+        var first  = Start(1, of: 2);
+        var second = Start(2, of: 2);
         await second.ExecuteCommand("propose 1", "the count is 1$");
 
         // On a busy machine, the first leader may be too slow to keep its term.
@@ -82,20 +82,20 @@ public sealed class NodeProgramTests : IDisposable
     [Fact]
     public void Data_of_another_node_or_cluster_is_rejected_in_one_line()
     {
-        FileStorage.Open(root, new ClusterName("console"), new NodeId(1)).Dispose();
+        FileStorage.Open(Root, new ClusterName("console"), new NodeId(1)).Dispose();
 
-        AssertRejected("node --id 2 --cluster 1=127.0.0.1:1,2=127.0.0.1:2", exitCode: 1, "S1, not to S2", root);
-        AssertRejected("node --id 1 --name other --cluster 1=127.0.0.1:1", exitCode: 1, "console, not to other", root);
+        AssertRejected("node --id 2 --cluster 1=127.0.0.1:1,2=127.0.0.1:2", exitCode: 1, "S1, not to S2", Root);
+        AssertRejected("node --id 1 --name other --cluster 1=127.0.0.1:1", exitCode: 1, "console, not to other", Root);
     }
 
     [Fact]
     public void Damaged_data_is_rejected_in_one_line_with_file_and_offset()
     {
-        FileStorage.Open(root, new ClusterName("console"), new NodeId(1)).Dispose();
-        var log = Directory.GetFiles(root, "log-*").Order(StringComparer.Ordinal).First();
+        FileStorage.Open(Root, new ClusterName("console"), new NodeId(1)).Dispose();
+        var log = Directory.GetFiles(Root, "log-*").Order(StringComparer.Ordinal).First();
         using (var file = File.OpenWrite(log)) file.Write("damage"u8);
 
-        AssertRejected("node --id 1 --cluster 1=127.0.0.1:1", exitCode: 1, log, "at byte ", $"delete {root}, start it with --join");
+        AssertRejected("node --id 1 --cluster 1=127.0.0.1:1", exitCode: 1, log, "at byte ", $"delete {Root}, start it with --join");
     }
 
     [Fact]
@@ -115,7 +115,7 @@ public sealed class NodeProgramTests : IDisposable
     public void Node_that_cannot_start_releases_its_port_and_its_directory()
     {
         var address = new IPEndPoint(IPAddress.Loopback, FreePorts.GetPorts(1)[0]);
-        var options = new NodeOptions(new NodeId(1), new() { [new(1)] = address }, address, root)
+        var options = new NodeOptions(new NodeId(1), new() { [new(1)] = address }, address, Root)
         {
             Settings = ProtocolOptions.Paper with { HeartbeatInterval = TimeSpan.Zero },
         };
@@ -125,7 +125,7 @@ public sealed class NodeProgramTests : IDisposable
         Assert.Equal(new StartFailure("HeartbeatInterval is 0.0 ms: it must be above 0 ms", 2), failure);
         using var other = new TcpListener(address);
         other.Start();
-        FileStorage.Open(root, options.Name, options.Self).Dispose();
+        FileStorage.Open(Root, options.Name, options.Self).Dispose();
     }
 
     [Fact]
@@ -133,7 +133,7 @@ public sealed class NodeProgramTests : IDisposable
     {
         var (certificate, key) = CreateCertificate("node");
         var (_, otherKey) = CreateCertificate("another");
-        var empty = Path.Combine(root, "empty.pem");
+        var empty = Path.Combine(Root, "empty.pem");
         File.WriteAllText(empty, "nothing");
         const string Node = "node --id 1 --cluster 1=127.0.0.1:1";
 
@@ -148,23 +148,23 @@ public sealed class NodeProgramTests : IDisposable
     [Fact]
     public void Missing_certificates_are_rejected_in_one_line() =>
         AssertRejected(
-            $"node --id 1 --cluster 1=127.0.0.1:1 --tls-cert {root}/c --tls-key {root}/k --tls-ca {root}/a", exitCode: 2,
-            "--tls-cert", $"'{root}/c'");
+            $"node --id 1 --cluster 1=127.0.0.1:1 --tls-cert {Root}/c --tls-key {Root}/k --tls-ca {Root}/a", exitCode: 2,
+            "--tls-cert", $"'{Root}/c'");
 
     [Fact]
     public void Cluster_needs_the_data_of_all_its_nodes_or_of_none()
     {
-        Directory.CreateDirectory(Path.Combine(root, "1"));
-        Directory.CreateDirectory(Path.Combine(root, "2"));
+        Directory.CreateDirectory(Path.Combine(Root, "1"));
+        Directory.CreateDirectory(Path.Combine(Root, "2"));
 
-        AssertRejected("cluster --processes 3", exitCode: 2, "--processes is 3", "1, 2", root);
+        AssertRejected("cluster --processes 3", exitCode: 2, "--processes is 3", "1, 2", Root);
     }
 
-    public void Dispose() => Directory.Delete(root, recursive: true);
+    public void Dispose() => processes.Dispose();
 
     private void AssertRejected(string args, int exitCode, params string[] expectedTexts)
     {
-        var run = ProgramRun.Execute([.. args.Split(' '), "--data", root]);
+        var run = ProgramRun.Execute([.. args.Split(' '), "--data", Root]);
 
         Assert.Equal((exitCode, ""), (run.ExitCode, run.Output));
         run.AssertSingleErrorLine(expectedTexts);
@@ -175,16 +175,19 @@ public sealed class NodeProgramTests : IDisposable
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using var created = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256)
             .CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
-        var (certificateFile, keyFile) = (Path.Combine(root, $"{name}.pem"), Path.Combine(root, $"{name}.key"));
+        var (certificateFile, keyFile) = (Path.Combine(Root, $"{name}.pem"), Path.Combine(Root, $"{name}.key"));
         File.WriteAllText(certificateFile, created.ExportCertificatePem());
         File.WriteAllText(keyFile, key.ExportECPrivateKeyPem());
         return (certificateFile, keyFile);
     }
 
-    private static string FormatCluster(Seq<int> ports) => string.Join(',', ports.Map((i, port) => $"{i + 1}=127.0.0.1:{port}"));
-
-    private TestProcess Start(int id, string cluster) => SampleProcess.Start(
-        "node", "--plain", "--id", $"{id}", "--cluster", cluster, "--data", Path.Combine(root, $"{id}"), "--election-ms", "300-600");
+    /// <param name="of">The size of the cluster.</param>
+    private TestProcess Start(int id, int of)
+    {
+        var cluster = string.Join(',', Enumerable.Range(1, of).Select(peer => $"{peer}=127.0.0.1:{processes.GetPeerPort(peer)}"));
+        return processes.Start(id, SampleProcess.CreateCommand(
+            "node", "--plain", "--id", $"{id}", "--cluster", cluster, "--data", processes.GetPath(id), "--election-ms", "300-600"));
+    }
 
     private static (int Node, int Term) ParseLeader(Match match) =>
         (int.Parse(match.Groups[1].Value[1..]), int.Parse(match.Groups[2].Value));

@@ -25,7 +25,7 @@ public sealed class RaftCommandsTests
         await cluster.StartAsync(1, 2, 3);
         await Expect(3, "SET greeting hello", @"^\+OK");
         await Expect(1, "RAFT TRANSFER 2", @"^\+OK");                   // so node 1 must pass the changes on
-        await cluster.WipeAsync(3);
+        cluster.Wipe(3);
         await cluster.StartAsync(3);
         await cluster[3].WaitForLine("RAFT REMOVE <id>.*RAFT ADD <id>");
 
@@ -44,7 +44,7 @@ public sealed class RaftCommandsTests
             using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
             for (var time = Stopwatch.StartNew(); await timer.WaitForNextTickAsync();)
             {
-                var reply = await TextClient.SendAsync(cluster.ClientPorts[node - 1], $"{request}\r\nQUIT\r\n");
+                var reply = await TextClient.SendAsync(cluster.GetClientPort(node), $"{request}\r\nQUIT\r\n");
                 if (Regex.IsMatch(reply, pattern)) return;
                 Assert.True(time.Elapsed.TotalSeconds < 60, $"{request}: {reply}");
             }

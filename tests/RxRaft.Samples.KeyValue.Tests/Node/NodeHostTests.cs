@@ -18,9 +18,9 @@ public sealed class NodeHostTests
         await cluster.StartAsync(1, 2, 3);
         var leader   = await cluster.WaitForLeaderAsync(reportingNode: 1);
         var follower = leader % 3 + 1;
-        await Programs.SendSignalAsync("KILL", cluster[follower % 3 + 1].Id);    // so that WAIT 2 has to wait
+        await cluster.SendSignalAsync(follower % 3 + 1, "KILL");    // so that WAIT 2 has to wait
         using var client = new TcpClient();
-        await client.ConnectAsync("127.0.0.1", cluster.ClientPorts[leader - 1]);
+        await client.ConnectAsync("127.0.0.1", cluster.GetClientPort(leader));
         await using var stream = client.GetStream();
         var value = new string('x', 900_000);
         await stream.WriteAsync(Encoding.ASCII.GetBytes($"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n${value.Length}\r\n{value}\r\n"));
@@ -30,7 +30,7 @@ public sealed class NodeHostTests
         await stream.WriteAsync("GET k\r\nGET k\r\nWAIT 2 600000\r\n"u8.ToArray());
         var reply = $"${value.Length}\r\n{value}\r\n";
         Assert.Equal(reply + reply, await TextClient.ReadAsync(stream, 2 * reply.Length));
-        await Programs.SendSignalAsync("TERM", cluster[leader].Id);
+        await cluster.SendSignalAsync(leader, "TERM");
 
         Assert.Equal(":1\r\n", await TextClient.ReadAsync(stream, 1_000));      // then the connection is closed
         await cluster[leader].WaitForLine($"S{leader} stops and transfers leadership of T\\d+ to S{follower}");
@@ -76,7 +76,7 @@ public sealed class NodeHostTests
         await cluster.StartAsync(1, 2, 3);
         var leader = await cluster.WaitForLeaderAsync(reportingNode: 1);
 
-        await Programs.SendSignalAsync("TERM", cluster[leader].Id);
+        await cluster.SendSignalAsync(leader, "TERM");
         Assert.Equal(0, await cluster[leader].WaitForExit());
 
         Assert.StartsWith($"S{leader}: process ", Assert.Single(cluster[leader].GetLines()), StringComparison.Ordinal);

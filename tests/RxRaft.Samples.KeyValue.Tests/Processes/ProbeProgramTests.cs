@@ -17,7 +17,7 @@ public sealed class ProbeProgramTests
     public async Task Probe_reports_whether_a_node_runs_and_knows_a_leader()
     {
         using var cluster = new StoreCluster();
-        var address = $"127.0.0.1:{cluster.ClientPorts[0]}";
+        var address = $"127.0.0.1:{cluster.GetClientPort(1)}";
         using (var probe = SampleProcess.Start("probe", address)) Assert.Equal(1, await probe.WaitForExit());
 
         await cluster.StartAsync(1);

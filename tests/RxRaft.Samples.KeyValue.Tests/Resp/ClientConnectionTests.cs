@@ -181,13 +181,6 @@ public sealed class ClientConnectionTests : IAsyncLifetime
         return Task.CompletedTask;
     }
 
-    private static async Task WaitUntil(Func<bool> condition)
-    {
-        using var timeout = new CancellationTokenSource(TestTimeout);
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(5));
-        while (!condition()) await timer.WaitForNextTickAsync(timeout.Token);
-    }
-
     private Task<int> SendAsync(string text) => client.SendAsync(Encoding.ASCII.GetBytes(text));
 
     /// <summary>Returns the bytes that have arrived; empty if the connection is closed.</summary>

@@ -1,12 +1,10 @@
-using System.IO;
 using System.Threading.Tasks;
 
 namespace RxRaft.Samples.KeyValue;
 
 /// <summary>The program as users start it: without --id it runs three nodes in child processes.</summary>
-public sealed class LocalCluster : IAsyncLifetime, IDisposable
+public sealed class LocalCluster : ProcessCluster, IAsyncLifetime
 {
-    private readonly string directory = Directory.CreateTempSubdirectory("rxraft-kv-").FullName;
     private readonly TestProcess program;
 
     /// <summary>Without options, for tests that share a cluster as class fixture.</summary>
@@ -17,7 +15,7 @@ public sealed class LocalCluster : IAsyncLifetime, IDisposable
     {
         var (clientPort, raftPort) = FindFreePorts();
         ClientPorts = Seq(clientPort, clientPort + 1, clientPort + 2);
-        program = StartProgram(Path.Combine(directory, "data"), clientPort, raftPort, options);
+        program = Start("launcher", CreateCommand(GetPath("data"), clientPort, raftPort, options));
     }
 
     /// <summary>The port of each node for clients.</summary>
@@ -31,17 +29,14 @@ public sealed class LocalCluster : IAsyncLifetime, IDisposable
     }
 
     internal static TestProcess StartProgram(string directory, int clientPort, int raftPort, params string[] options) =>
-        SampleProcess.Start(
-            ["--data", directory, "--port", $"{clientPort}", "--raft-port", $"{raftPort}", "--election-ms", "300-600", .. options]);
+        new(CreateCommand(directory, clientPort, raftPort, options));
 
     /// <summary>Waits until the cluster has a leader.</summary>
     public Task InitializeAsync() => program.WaitForLine("^ready$");
 
     public Task DisposeAsync() => Task.CompletedTask;
 
-    public void Dispose()
-    {
-        program.Dispose();
-        Directory.Delete(directory, recursive: true);
-    }
+    private static CliWrap.Command CreateCommand(string directory, int clientPort, int raftPort, string[] options) =>
+        SampleProcess.CreateCommand(
+            ["--data", directory, "--port", $"{clientPort}", "--raft-port", $"{raftPort}", "--election-ms", "300-600", .. options]);
 }

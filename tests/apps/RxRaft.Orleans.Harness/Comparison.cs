@@ -21,11 +21,11 @@ internal static class Comparison
             return probe.Connected;
         });
         var setting = $"ProbeTimeout={probeTimeout}";
-        await using ProcessCluster raft = new(redis: null, setting), redis = new($"{address}", setting);
+        await using SiloCluster raft = new(redis: null, setting), redis = new($"{address}", setting);
         await CompareAsync(raft, redis, kills);
     }
 
-    private static async Task CompareAsync(ProcessCluster raft, ProcessCluster redis, int kills)
+    private static async Task CompareAsync(SiloCluster raft, SiloCluster redis, int kills)
     {
         foreach (var cluster in new[] { raft, redis })
         {
@@ -53,7 +53,7 @@ internal static class Comparison
             Console.WriteLine($"{same.Key,-24} {Summarize(same.Select(one => one.Killed))} / {Summarize(same.Select(one => one.Others))}");
     }
 
-    private static async Task<(double Killed, double Others)> MeasureAsync(ProcessCluster cluster, int victim)
+    private static async Task<(double Killed, double Others)> MeasureAsync(SiloCluster cluster, int victim)
     {
         var load = new CounterLoad(cluster.Grains, Counters, isSequential: false);
         TimeSpan killTime;
@@ -70,7 +70,7 @@ internal static class Comparison
         cluster.Start(victim);
         await cluster.WaitForMembersAsync();
         var gaps = load.Increments.ToLookup(
-            calls => calls.Last(call => call.End < killTime).Silo == ProcessCluster.GetName(victim),
+            calls => calls.Last(call => call.End < killTime).Silo == SiloCluster.GetName(victim),
             calls => Enumerable.Zip(calls, calls.Skip(1))
                 .Where(pair => pair.Second.End > killTime).Max(pair => pair.Second.End - pair.First.End).TotalSeconds);
         return (gaps[true].DefaultIfEmpty(double.NaN).Max(), gaps[false].DefaultIfEmpty(double.NaN).Max());

@@ -1,13 +1,9 @@
 namespace RxRaft.Orleans.Harness;
 
 /// <summary>A <see cref="SiloProgram"/> in its own process.</summary>
-internal sealed class SiloProcess(string name, IEnumerable<string> args) : IDisposable
+internal sealed class SiloProcess(string name, TestProcess process)
 {
-    private readonly TestProcess process = new(Programs.Dotnet([typeof(SiloProgram).Assembly.Location, $"--Orleans:Name={name}", .. args]));
-
     public string Name { get; } = name;
-
-    public IEnumerable<string> Log => process.GetLines();
 
     /// <summary>Gets the answer as soon as the silo has started. One question at a time.</summary>
     public async Task<string> AskAsync(string question)
@@ -25,6 +21,4 @@ internal sealed class SiloProcess(string name, IEnumerable<string> args) : IDisp
 
     /// <summary>Kills the process, and waits for its end.</summary>
     public void Kill() => process.Dispose();
-
-    public void Dispose() => Kill();
 }

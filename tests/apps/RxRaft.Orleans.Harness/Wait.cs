@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Runtime.CompilerServices;
 
 namespace RxRaft.Orleans.Harness;
@@ -11,21 +10,28 @@ internal static class Wait
 
     public static async Task UntilAsync(Func<Task<bool>> condition, [CallerArgumentExpression(nameof(condition))] string text = "")
     {
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
         Exception? last = null;
-        for (var clock = Stopwatch.StartNew(); clock.Elapsed < Limit; await timer.WaitForNextTickAsync())
+        try
+        {
+            await Waits.WaitUntil(TryAsync, Limit, text);
+        }
+        catch (TimeoutException failure) when (last is not null)
+        {
+            throw new TimeoutException(failure.Message, last);
+        }
+
+        async Task<bool> TryAsync()
         {
             try
             {
-                if (await condition()) return;
+                return await condition();
             }
             catch (Exception failure) when (failure is not IOException)        // a silo process has ended
             {
                 last = failure;
+                return false;
             }
         }
-
-        throw new TimeoutException($"This never became true: {text}", last);
     }
 
     public static Task ForSuccessAsync(Func<Task> call, [CallerArgumentExpression(nameof(call))] string text = "") => UntilAsync(async () =>

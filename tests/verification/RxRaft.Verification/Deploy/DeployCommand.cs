@@ -61,8 +61,8 @@ internal static class DeployCommand
 
     private static async Task<bool> RunScenarioAsync(string program)
     {
-        var directory = Directory.CreateTempSubdirectory("rxraft-deploy-").FullName;
-        var nodes = Enumerable.Range(1, 3).Select(id => new ServiceNode(id, program, directory)).ToList();
+        var cluster = new ProcessCluster();
+        var nodes = Enumerable.Range(1, 3).Select(id => new ServiceNode(id, program, cluster)).ToList();
         var (clients, hasPassed) = (new LedgerClients(nodes, TimeSpan.FromMilliseconds(20), maxRetryTime: MaxAnswerTime * 2), false);
         LedgerAudit audit;
         try
@@ -73,8 +73,8 @@ internal static class DeployCommand
         finally
         {
             foreach (var node in nodes) node.Dispose();
-            if (hasPassed) Directory.Delete(directory, recursive: true);
-            else Console.WriteLine($"The logs and the data of the nodes are in {directory}");
+            cluster.KeepsFiles = !hasPassed;
+            cluster.Dispose();
         }
 
         Console.WriteLine(

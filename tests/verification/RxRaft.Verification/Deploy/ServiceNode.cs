@@ -14,11 +14,11 @@ namespace RxRaft.Verification;
 /// <param name="Text">The body, or the error.</param>
 internal sealed record ServiceAnswer(int Status, string Text);
 
-/// <summary>One node of the service: its ports, directory and log, and the process that currently runs it.</summary>
+/// <summary>One node of the service: its settings, its web server, and its place in a cluster of processes.</summary>
 /// <param name="id">From 1.</param>
 /// <param name="program">The assembly of the service.</param>
-/// <param name="directory">Gets the node's data directory and its log.</param>
-internal sealed class ServiceNode(int id, string program, string directory) : IDisposable
+/// <param name="folder">The folder in the directory of the cluster that gets the node's data directory and its log.</param>
+internal sealed class ServiceNode(int id, string program, ProcessCluster cluster, string folder = "") : IDisposable
 {
     /// <summary>The bearer token of the operators.</summary>
     public const string Token = "secret";
@@ -26,38 +26,39 @@ internal sealed class ServiceNode(int id, string program, string directory) : ID
     /// <summary>Short enough that a client has time to try another node. All timeouts of the algorithm have their defaults.</summary>
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(3);
 
-    private readonly List<TestProcess> processes = [];          // the last one is the current one
     private readonly Dictionary<ServiceNode, Relay> relays = [];
     private readonly HttpClient client = new(new SocketsHttpHandler { UseProxy = false })
     {
-        BaseAddress = new($"http://127.0.0.1:{FreePorts.GetEndPoint().Port}"),
+        BaseAddress = new($"http://127.0.0.1:{cluster.GetClientPort(GetName(folder, id))}"),
         Timeout = RequestTimeout * 1.5,
     };
 
     /// <summary>The output of all processes of this node so far.</summary>
-    public IReadOnlyCollection<string> Log => [.. processes.SelectMany(process => process.GetLines())];
+    public IReadOnlyCollection<string> Log => [.. cluster.GetLog(Name)];
 
     /// <summary>The lines that the current process has written to standard error.</summary>
     public ConcurrentQueue<string> Errors { get; private set; } = [];
 
     /// <summary>Null while the process runs.</summary>
-    public int? ExitCode => processes is [.., { Exited: { IsCompleted: true } exit }] ? exit.Result : null;
+    public int? ExitCode => cluster.GetRuns(Name) is [.., { Exited: { IsCompleted: true } exit }] ? exit.Result : null;
 
-    public bool IsRunning => processes is [.., { Exited.IsCompleted: false }];
+    public bool IsRunning => cluster.GetRuns(Name) is [.., { Exited.IsCompleted: false }];
 
     public int Id => id;
 
     /// <summary>A native build of the service, which the next process runs instead of the assembly.</summary>
     public string? NativeProgram { get; set; }
 
-    public int ProcessId => processes[^1].Id;
+    public int ProcessId => cluster[Name].Id;
 
-    public IPEndPoint RaftEndPoint { get; } = FreePorts.GetEndPoint();
+    public IPEndPoint RaftEndPoint => new(IPAddress.Loopback, cluster.GetPeerPort(Name));
 
     /// <summary>The host and port of the web server.</summary>
     public string Url => client.BaseAddress!.Authority;
 
-    public string DataDirectory => Path.Combine(directory, $"{this}");
+    public string DataDirectory => cluster.GetPath(Name);
+
+    private string Name => GetName(folder, id);
 
     /// <summary>Returns the relay through which this node connects to another one.</summary>
     public Relay GetRelayTo(ServiceNode peer) => relays.GetValueOrDefault(peer) ?? (relays[peer] = new(peer.RaftEndPoint));
@@ -73,17 +74,17 @@ internal sealed class ServiceNode(int id, string program, string directory) : ID
     ]);
 
     /// <summary>Starts a silo with a name such as <c>staging-1</c>.</summary>
-    public void StartSilo(string cluster, IEnumerable<ServiceNode> voters) => Run(
+    public void StartSilo(string clusterName, IEnumerable<ServiceNode> voters) => Run(
     [
-        $"Orleans:Name={cluster}-{id}", $"SiloPort={FreePorts.GetEndPoint().Port}", $"Raft:Cluster={cluster}", $"Raft:Id={id}",
+        $"Orleans:Name={clusterName}-{id}", $"SiloPort={FreePorts.GetEndPoint().Port}", $"Raft:Cluster={clusterName}", $"Raft:Id={id}",
         $"Raft:Listen={RaftEndPoint}", $"Raft:DataDirectory={DataDirectory}",
         .. voters.Select(voter => $"Raft:Peers:{voter.Id}={voter.RaftEndPoint}"),
     ]);
 
     /// <summary>Kills the process, and waits for its end.</summary>
-    public void Kill() => processes[^1].Dispose();
+    public void Kill() => cluster.Kill(Name);
 
-    public void BeginShutdown() => processes[^1].CloseInput();
+    public void BeginShutdown() => cluster[Name].CloseInput();
 
     /// <summary>Opens a response that never ends, so that the web server uses up the shutdown timeout.</summary>
     public Task<Stream> OpenEventStreamAsync() => client.GetStreamAsync("/events");
@@ -115,14 +116,11 @@ internal sealed class ServiceNode(int id, string program, string directory) : ID
 
     public override string ToString() => $"S{id}";
 
-    /// <summary>Kills the process, and writes the log to a file.</summary>
     public void Dispose()
     {
-        foreach (var process in processes) process.Dispose();
+        Kill();
         client.Dispose();
         foreach (var relay in relays.Values) relay.Dispose();
-        Directory.CreateDirectory(directory);
-        File.WriteAllLines(Path.Combine(directory, $"{this}.log"), Log);
     }
 
     /// <summary>Starts a process with settings of the form Name=value.</summary>
@@ -136,6 +134,8 @@ internal sealed class ServiceNode(int id, string program, string directory) : ID
         var command = NativeProgram is null ? Programs.Dotnet([program, .. arguments]) : Programs.Create(NativeProgram, arguments);
         Errors = [];
         command = command.WithStandardErrorPipe(CliWrap.PipeTarget.ToDelegate(Errors.Enqueue));
-        processes.Add(new(command.WithWorkingDirectory(Path.GetDirectoryName(program)!)));
+        cluster.Start(Name, command.WithWorkingDirectory(Path.GetDirectoryName(program)!));
     }
+
+    private static string GetName(string folder, int id) => Path.Combine(folder, $"S{id}");
 }

@@ -5,23 +5,19 @@ using System.Threading.Tasks;
 
 namespace RxRaft.Verification;
 
-/// <summary>The directory and the processes of one drill.</summary>
+/// <summary>The processes of one drill. Their directory is the working directory of the tool.</summary>
 /// <param name="service">The assembly of the service.</param>
 /// <param name="tool">The assembly of <c>rxraft</c>.</param>
-/// <param name="directory">Gets all data and logs, and is the working directory of the tool.</param>
-internal sealed class DrillSite(string service, string tool, string directory) : IDisposable
+internal sealed class DrillSite(string service, string tool) : ProcessCluster
 {
     private readonly List<ServiceNode> allNodes = [];
 
     public IReadOnlyList<ServiceNode> AllNodes => allNodes;
 
-    /// <summary>Returns the full path of a file that the tool knows by a relative one.</summary>
-    public string GetPath(string relativePath) => Path.Combine(directory, relativePath);
-
     /// <summary>Returns nodes that do not run yet. The data of the first one is in <c>FOLDER/S1</c>.</summary>
     public IReadOnlyList<ServiceNode> AddNodes(int count, string folder = "data")
     {
-        List<ServiceNode> nodes = [.. Enumerable.Range(1, count).Select(id => new ServiceNode(id, service, GetPath(folder)))];
+        List<ServiceNode> nodes = [.. Enumerable.Range(1, count).Select(id => new ServiceNode(id, service, this, folder))];
         allNodes.AddRange(nodes);
         return nodes;
     }
@@ -33,7 +29,7 @@ internal sealed class DrillSite(string service, string tool, string directory) :
     public async Task<(int ExitCode, string Text)> RunToolAsync(string command, IEnumerable<ServiceNode> nodes, string token)
     {
         var urls = string.Join(',', nodes.Select(node => node.Url));
-        using var process = new TestProcess(Programs.Dotnet([tool, .. command.Split(' ')]).WithWorkingDirectory(directory)
+        using var process = new TestProcess(Programs.Dotnet([tool, .. command.Split(' ')]).WithWorkingDirectory(RootDirectory)
             .WithEnvironmentVariables(variables => variables.Set("RXRAFT_URL", urls).Set("RXRAFT_TOKEN", token)));
         var exitCode = await process.WaitForExit();
         await File.AppendAllTextAsync(
@@ -41,9 +37,9 @@ internal sealed class DrillSite(string service, string tool, string directory) :
         return (exitCode, process.GetText());
     }
 
-    /// <summary>Kills all processes, and writes their logs to files.</summary>
-    public void Dispose()
+    public override void Dispose()
     {
         foreach (var node in allNodes) node.Dispose();
+        base.Dispose();
     }
 }

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.IO;
 using System.Linq;
 using System.Threading.Tasks;
 
@@ -56,11 +55,7 @@ internal static class DrillsCommand
         var failed = 0;
         foreach (var (name, create) in selected)
         {
-            var directory = Directory.CreateTempSubdirectory($"rxraft-{name}-").FullName;
-            var hasPassed = await RunDrillAsync(name, create, new(service, tool, directory));
-            if (!hasPassed) failed++;
-            if (hasPassed && !keep) Directory.Delete(directory, recursive: true);
-            else Console.WriteLine($"The logs and the data of the nodes are in {directory}");
+            if (!await RunDrillAsync(name, create, new(service, tool) { KeepsFiles = keep })) failed++;
             Console.WriteLine();
         }
 
@@ -68,18 +63,24 @@ internal static class DrillsCommand
         return failed == 0 ? ExitCode.Success : ExitCode.Failure;
     }
 
+    /// <param name="site">Is disposed of. It keeps its files if the drill fails.</param>
     public static async Task<bool> RunDrillAsync(string name, Func<DrillSite, Drill> create, DrillSite site)
     {
         Console.WriteLine($"== {name}");
         var elapsed = Stopwatch.StartNew();
         try
         {
-            using (site) await create(site).RunAsync();
+            await create(site).RunAsync();
         }
         catch (Exception failure)
         {
             Console.WriteLine($"FAILED: {name}: {(failure is DeployException ? failure.Message : failure)}");
+            site.KeepsFiles = true;
             return false;
+        }
+        finally
+        {
+            site.Dispose();
         }
 
         Console.WriteLine($"{name} passed in {elapsed.Elapsed.TotalSeconds:0} s");

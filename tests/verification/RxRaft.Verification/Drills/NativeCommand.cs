@@ -16,12 +16,6 @@ internal static class NativeCommand
         return command;
     }
 
-    private static async Task<bool> RunAsync(string assembly, string program, string tool)
-    {
-        var directory = Directory.CreateTempSubdirectory("rxraft-native-").FullName;
-        var hasPassed = await DrillsCommand.RunDrillAsync("native", site => new NativeDrill(site, program), new(assembly, tool, directory));
-        if (hasPassed) Directory.Delete(directory, recursive: true);
-        else Console.WriteLine($"The logs and the data of the nodes are in {directory}");
-        return hasPassed;
-    }
+    private static Task<bool> RunAsync(string assembly, string program, string tool) =>
+        DrillsCommand.RunDrillAsync("native", site => new NativeDrill(site, program), new(assembly, tool));
 }

@@ -1,4 +1,3 @@
-using System.IO;
 using System.Threading.Tasks;
 
 namespace RxRaft.Verification;
@@ -26,17 +25,11 @@ internal static class OrdersCommand
 
     private static async Task<bool> RunScenarioAsync(string program)
     {
-        var directory = Directory.CreateTempSubdirectory("rxraft-orders-").FullName;
-        OrdersAudit? audit = null;
-        try
+        OrdersAudit audit;
+        using (var shop = new ShopProcesses(program) { KeepsFiles = true })
         {
-            using var shop = new ShopProcesses(program, directory);
             audit = await new OrdersScenario(shop).RunAsync();
-        }
-        finally
-        {
-            if (audit is { IsClean: true }) Directory.Delete(directory, recursive: true);
-            else Console.WriteLine($"The logs and the data of the processes are in {directory}");
+            shop.KeepsFiles = !audit.IsClean;
         }
 
         foreach (var problem in audit.Problems) Console.WriteLine(problem);

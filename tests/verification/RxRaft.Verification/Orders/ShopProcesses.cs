@@ -13,7 +13,7 @@ namespace RxRaft.Verification;
 internal sealed record ShopOrder(Guid Id, string Item, string Status, DateTimeOffset PayBy, DateTimeOffset ChangedAt, string Email);
 
 /// <summary>The three replicas and the projection of the sample, and the files that they write.</summary>
-internal sealed class ShopProcesses(string program, string directory) : IDisposable
+internal sealed class ShopProcesses(string program) : ProcessCluster
 {
     /// <summary>The number of the projection among the processes. The replicas have their ids.</summary>
     public const int Projection = 0;
@@ -25,7 +25,6 @@ internal sealed class ShopProcesses(string program, string directory) : IDisposa
 
     private readonly string fakeTimeLibrary = FindFakeTimeLibrary();
     private readonly int port = FreePorts.GetConsecutivePorts(7).Head;
-    private readonly List<TestProcess>[] runs = [[], [], [], []];
 
     public static int[] Replicas => [1, 2, 3];
 
@@ -34,32 +33,31 @@ internal sealed class ShopProcesses(string program, string directory) : IDisposa
     public HttpClient Http { get; } = new(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(5) };
 
     /// <summary>The resets of the projection so far, without its first load.</summary>
-    public int ProjectionResets =>
-        runs[Projection].SelectMany(run => run.GetLines()).Count(line => Regex.IsMatch(line, @"^Projection: reset \((?!Start)"));
+    public int ProjectionResets => GetLog(Projection).Count(line => Regex.IsMatch(line, @"^Projection: reset \((?!Start)"));
 
-    private DirectoryInfo MailDirectory => Directory.CreateDirectory(Path.Combine(directory, "mails"));
+    private DirectoryInfo MailDirectory => Directory.CreateDirectory(GetPath("mails"));
 
     public Uri GetUrl(int replica, string path) => new($"http://127.0.0.1:{port + replica}/{path}");
 
     public void Start(int process)
     {
         var command = Programs.Dotnet(
-            program, process == Projection ? "--Projection=true" : $"--Replica={process}", $"--Data={directory}", $"--Port={port}",
+            program, process == Projection ? "--Projection=true" : $"--Replica={process}", $"--Data={RootDirectory}", $"--Port={port}",
             "--StopWithParent=true", "--Raft:Snapshots:Entries=2000",       // so that replicas restart from snapshots
             $"--Raft:LeaderPriority={(process == Preferred ? 2 : 1)}", "--Raft:PreferredLeaderDelay=00:00:02",
             "--Mails:AlarmAge=00:00:15", "--Logging:LogLevel:Orders.MailSender=Information", "--AllowOperators=true");
-        runs[process].Add(new(process != Preferred ? command : command.WithEnvironmentVariables(variables => variables
+        Start(process, process != Preferred ? command : command.WithEnvironmentVariables(variables => variables
             .Set(command.EnvironmentVariables).Set("LD_PRELOAD", fakeTimeLibrary).Set("FAKETIME", "+2h")
-            .Set("FAKETIME_DONT_FAKE_MONOTONIC", "1").Set("FAKETIME_FORCE_MONOTONIC_FIX", "0"))));
+            .Set("FAKETIME_DONT_FAKE_MONOTONIC", "1").Set("FAKETIME_FORCE_MONOTONIC_FIX", "0")));
     }
 
     /// <summary>Sends SIGTERM, and waits for the end of the process.</summary>
     /// <exception cref="DeployException">The process has failed.</exception>
     public async Task TerminateAsync(int process)
     {
-        var run = runs[process][^1];
-        await CliWrap.Cli.Wrap("sh").WithArguments(["-c", $"kill -TERM {run.Id}"]).ExecuteAsync();
-        if (await run.WaitForExit() is not 0 and var code) throw new DeployException($"Process {process} has ended with the code {code}");
+        await SendSignalAsync(process, "TERM");
+        var code = await this[process].WaitForExit();
+        if (code != 0) throw new DeployException($"Process {process} has ended with the code {code}");
     }
 
     /// <summary>Lets the mail server of <see cref="DeadDomain"/> hang, or answer again.</summary>
@@ -71,16 +69,16 @@ internal sealed class ShopProcesses(string program, string directory) : IDisposa
     }
 
     /// <summary>Returns each call of a mail server so far, from the logs.</summary>
-    public IEnumerable<(string Key, string Domain)> ReadMailCalls() => runs.SelectMany(all => all).SelectMany(run => run.GetLines())
+    public IEnumerable<(string Key, string Domain)> ReadMailCalls() => Names.SelectMany(GetLog)
         .Select(line => Regex.Match(line, @"Sending (\S+) to (\S+)")).Where(call => call.Success)
         .Select(call => (call.Groups[1].Value, call.Groups[2].Value));
 
     /// <exception cref="DeployException">The process had ended by itself.</exception>
-    public void Kill(int process)
+    public override void Kill(object node)
     {
-        if (runs[process][^1].Exited.IsCompleted) throw new DeployException($"Process {process} has ended:\n{runs[process][^1].GetText()}");
+        if (this[node].Exited.IsCompleted) throw new DeployException($"Process {node} has ended:\n{this[node].GetText()}");
 
-        runs[process][^1].Dispose();
+        base.Kill(node);
     }
 
     /// <summary>Returns the order and the status of each mail. A file that is being written counts as missing.</summary>
@@ -98,7 +96,7 @@ internal sealed class ShopProcesses(string program, string directory) : IDisposa
 
     public List<(Guid Order, string Status)> ReadRows()
     {
-        using var database = new SqliteConnection($"Data Source={Path.Combine(directory, "orders.db")};Pooling=false");
+        using var database = new SqliteConnection($"Data Source={GetPath("orders.db")};Pooling=false");
         database.Open();
         using var query = new SqliteCommand("SELECT id, status FROM orders", database);
         using var reader = query.ExecuteReader();
@@ -107,15 +105,10 @@ internal sealed class ShopProcesses(string program, string directory) : IDisposa
         return rows;
     }
 
-    /// <summary>Kills the processes, and writes their logs to files.</summary>
-    public void Dispose()
+    public override void Dispose()
     {
         Http.Dispose();
-        for (var process = 0; process < runs.Length; process++)
-        {
-            foreach (var run in runs[process]) run.Dispose();
-            File.WriteAllLines(Path.Combine(directory, $"{process}.log"), runs[process].SelectMany(run => run.GetLines()));
-        }
+        base.Dispose();
     }
 
     private static string FindFakeTimeLibrary() =>

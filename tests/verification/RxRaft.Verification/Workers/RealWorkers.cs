@@ -15,8 +15,8 @@ internal static class RealWorkers
 
     private static async Task<bool> RunScenarioAsync(string program, int rounds)
     {
-        var directory = Directory.CreateTempSubdirectory("rxraft-workers-").FullName;
-        var processes = Enumerable.Range(1, 6).Select(id => new ServiceNode(id, program, directory)).ToArray();
+        var cluster = new ProcessCluster();
+        var processes = Enumerable.Range(1, 6).Select(id => new ServiceNode(id, program, cluster)).ToArray();
         var (voters, clients) = (processes[..3], processes[3..]);
         var clock = Stopwatch.StartNew();
         var store = new FencedStore(() => clock.Elapsed);
@@ -37,13 +37,13 @@ internal static class RealWorkers
         {
             foreach (var process in processes) process.Dispose();
             foreach (var disk in disks) await Programs.Create("umount", "--lazy", disk).RunAsync();
+            cluster.KeepsFiles = !hasEnded || !store.Audit.IsClean;
+            cluster.Dispose();
         }
 
         var audit = store.Audit;
         var hasPassed = hasEnded && audit.IsClean;
         foreach (var problem in audit.Overlaps.Concat(audit.StaleSettings).Take(10)) Console.WriteLine(problem);
-        if (hasPassed) Directory.Delete(directory, recursive: true);
-        else Console.WriteLine($"The logs of the processes are in {directory}");
         Console.WriteLine($"{(hasPassed ? "" : "FAILED: ")}{audit}");
         return hasPassed;
     }

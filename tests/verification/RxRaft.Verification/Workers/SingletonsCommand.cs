@@ -1,4 +1,3 @@
-using System.IO;
 using System.Linq;
 using System.Threading.Tasks;
 
@@ -40,22 +39,19 @@ internal static class SingletonsCommand
 
     private static async Task RunRoundAsync(string program, bool canRestart)
     {
-        var directory = Directory.CreateTempSubdirectory("rxraft-singletons-").FullName;
-        var processes = Enumerable.Range(1, 7).Select(id => new ServiceNode(id, program, directory)).ToArray();
+        using var cluster = new ProcessCluster { KeepsFiles = true };
+        var processes = Enumerable.Range(1, 7).Select(id => new ServiceNode(id, program, cluster)).ToArray();
         var (voters, replicas) = (processes[..3], processes[3..]);
         using var server = new RecordServer();
         using var firewall = new Firewall(voters);
-        var hasPassed = false;
         try
         {
             await new SingletonsScenario(voters, replicas, firewall, server, canRestart).RunAsync();
-            hasPassed = true;
+            cluster.KeepsFiles = false;
         }
         finally
         {
             foreach (var process in processes) process.Dispose();
-            if (hasPassed) Directory.Delete(directory, recursive: true);
-            else Console.WriteLine($"The logs of the processes are in {directory}");
         }
     }
 }

@@ -7,18 +7,17 @@ using Orleans.Configuration;
 namespace RxRaft.Orleans.Harness;
 
 /// <summary>Silos in processes, and a client in this one. The silos 1 to 3 are the voters. Each start of a silo has new ports.</summary>
-internal sealed class ProcessCluster : IAsyncDisposable
+internal sealed class SiloCluster : ProcessCluster, IAsyncDisposable
 {
-    private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("rxraft-");
-    private readonly List<SiloProcess> everStarted = [];
-    private readonly Dictionary<int, string> voters = Enumerable.Range(1, 3).ToDictionary(id => id, _ => $"{FreePorts.GetEndPoint()}");
+    private readonly Dictionary<int, string> voters;
     private readonly string[] settings;
     private readonly IHost client;
 
     /// <param name="redis">The address of a server that replaces RxRaft; null for RxRaft.</param>
     /// <param name="membership">Properties of <see cref="ClusterMembershipOptions"/>, as Name=value.</param>
-    public ProcessCluster(string? redis, params string[] membership)
+    public SiloCluster(string? redis, params string[] membership)
     {
+        voters = Enumerable.Range(1, 3).ToDictionary(id => id, id => $"127.0.0.1:{GetPeerPort(GetName(id))}");
         settings =
         [
             .. membership.Select(setting => $"--Membership:{setting}"),
@@ -38,8 +37,6 @@ internal sealed class ProcessCluster : IAsyncDisposable
     /// <summary>The silos that should be members, by number.</summary>
     public SortedDictionary<int, SiloProcess> Silos { get; } = [];
 
-    public IEnumerable<SiloProcess> EverStarted => everStarted;
-
     public IGrainFactory Grains => client.Services.GetRequiredService<IGrainFactory>();
 
     public static string GetName(int number) => $"silo{number:00}";
@@ -50,11 +47,11 @@ internal sealed class ProcessCluster : IAsyncDisposable
         {
             var (name, ports) = (GetName(number), FreePorts.GetPorts(2));
             string[] node = voters.TryGetValue(number, out var address) ? [$"--Raft:Id={number}", $"--Raft:Listen={address}"] : [];
-            everStarted.Add(Silos[number] = new(name,
+            Silos[number] = new(name, Start(name, Programs.Dotnet(
             [
-                .. settings, .. node, $"--SiloPort={ports[0]}", $"--GatewayPort={ports[1]}",
-                $"--Raft:DataDirectory={Path.Combine(directory.FullName, name)}",
-            ]));
+                typeof(SiloProgram).Assembly.Location, $"--Orleans:Name={name}", .. settings, .. node,
+                $"--SiloPort={ports[0]}", $"--GatewayPort={ports[1]}", $"--Raft:DataDirectory={GetPath(name)}",
+            ])));
         }
     }
 
@@ -85,7 +82,6 @@ internal sealed class ProcessCluster : IAsyncDisposable
     {
         await client.StopAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         client.Dispose();
-        everStarted.ForEach(silo => silo.Dispose());
-        directory.Delete(recursive: true);
+        Dispose();
     }
 }
