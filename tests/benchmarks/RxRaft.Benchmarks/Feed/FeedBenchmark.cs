@@ -32,7 +32,7 @@ internal static class FeedBenchmark
     private static async Task CompareAsync(int rounds, bool withEtcd)
     {
         await using var cluster = new HostedCluster<long, ReadOnlyMemory<byte>, long>(new CountingStateMachine());
-        await cluster.StartAsync();
+        await cluster.StartAll();
         using var etcd = withEtcd ? await EtcdCluster.StartAsync() : null;
         var clients = Enumerable.Range(0, Connections).Select(_ => cluster.Connect()).ToList();
         var samples = new List<(double Ours, double Etcd)>();

@@ -155,7 +155,7 @@ internal static class CoordinationCosts
         await work();
         return new(
             1_000 * (servers.ProcessorSeconds - voters) / clock.Elapsed.TotalSeconds,
-            ProcessCluster.NodeIds.Max(id => servers.GetProcess(id).ResidentBytes) >> 20,
+            ServerCluster.NodeIds.Max(id => servers[id].ResidentBytes) >> 20,
             1_000 * ((Environment.CpuUsage.TotalTime - replicas) / clock.Elapsed));
     }
 

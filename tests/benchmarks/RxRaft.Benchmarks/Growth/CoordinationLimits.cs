@@ -71,7 +71,7 @@ internal static class CoordinationLimits
     {
         var leader = await deployment.Servers.WaitForLeaderAsync();
         await deployment.WaitForPeakAsync();
-        deployment.Servers.KillNode(leader);
+        deployment.Servers.Kill(leader);
         await StartAgainAsync(deployment.Servers, leader);
     }
 
@@ -79,7 +79,7 @@ internal static class CoordinationLimits
     private static async Task RestartVotersAsync(Deployment deployment)
     {
         var leader = await deployment.Servers.WaitForLeaderAsync();
-        foreach (var id in ProcessCluster.NodeIds.OrderBy(id => id != leader))
+        foreach (var id in ServerCluster.NodeIds.OrderBy(id => id != leader))
         {
             await deployment.Servers.StopNodeAsync(id);
             await StartAgainAsync(deployment.Servers, id);

@@ -132,7 +132,7 @@ internal static class GrowthBenchmark
     private static async Task<double> PutAsync(TestProcess driver, int count) =>
         double.Parse(await driver.RequestAsync($"{count}"), CultureInfo.InvariantCulture);
 
-    private static async Task<Cost> MeasureAsync(ProcessCluster servers, Func<int, Task<double>> change)
+    private static async Task<Cost> MeasureAsync(ServerCluster servers, Func<int, Task<double>> change)
     {
         await change(WarmUpChanges);
         var (before, clock) = (servers.ProcessorSeconds, Stopwatch.StartNew());

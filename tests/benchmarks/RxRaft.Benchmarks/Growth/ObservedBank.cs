@@ -98,7 +98,7 @@ internal sealed class ObservedBank(int accounts) : IDisposable
         var leader = await Servers.WaitForLeaderAsync();
 
         var clock = Stopwatch.StartNew();
-        Servers.KillNode(leader);
+        Servers.Kill(leader);
         for (var account = 0; account < accounts; account++) balances[account]++;
         await GetBank(ObservingClients).ProposeAsync(new(BankQueries.BonusAccount, 1));
         await WaitUntilCurrentAsync();

@@ -117,7 +117,7 @@ internal static class LockComparison
 
     private static async Task<double> KillHolderAsync(LockServers servers, IDistributedLockProvider provider)
     {
-        using var holder = LockServers.StartChild(["lock-holder", .. servers.Connection]);
+        using var holder = new TestProcess(ServerCluster.PrintErrors(ServiceProcess.Create(["lock-holder", .. servers.Connection])));
         _ = await holder.ReadLineAsync() ?? throw new InvalidOperationException("The holder has failed");
         var waiter = provider.AcquireLockAsync("killed", MaxWait);
         await PauseAsync(LockServers.Expiry / 3 * Random.Shared.NextDouble());      // anywhere between two renewals

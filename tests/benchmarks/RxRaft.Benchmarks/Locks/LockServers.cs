@@ -12,23 +12,18 @@ namespace RxRaft.Benchmarks;
 
 /// <summary>The server processes of a lock provider: voters of RxRaft, or Redis. Both have their defaults, but the same expiry.</summary>
 /// <param name="count">With three, Redis uses RedLock and writes each change to disk before it answers, as the voters do.</param>
-internal sealed class LockServers(string name, bool isRedis, int count) : IDisposable
+internal sealed class LockServers(string name, bool isRedis, int count) : ProcessCluster
 {
     public static readonly TimeSpan Expiry = TimeSpan.FromSeconds(5);
-
-    private readonly string directory = Directory.CreateTempSubdirectory("rxraft-locks-").FullName;
-    private readonly string[] addresses = [.. FreePorts.GetPorts(count).Select(port => $"127.0.0.1:{port}")];
-    private readonly TestProcess?[] servers = new TestProcess?[count];
 
     public string Name => name;
 
     public int Count => count;
 
     /// <summary>The arguments of <see cref="Connect"/>.</summary>
-    public string[] Connection => [isRedis ? "redis" : "rxraft", .. addresses];
+    public string[] Connection => [isRedis ? "redis" : "rxraft", .. Addresses];
 
-    public static TestProcess StartChild(string[] arguments) =>
-        ProcessCluster.StartServer(Programs.Dotnet([typeof(LockServers).Assembly.Location, .. arguments]));
+    private string[] Addresses => [.. Enumerable.Range(1, count).Select(id => $"127.0.0.1:{GetPeerPort(id)}")];
 
     /// <summary>Creates a provider that lives as long as the process.</summary>
     public static IDistributedLockProvider Connect(string[] connection) => connection[0] == "redis"
@@ -63,38 +58,25 @@ internal sealed class LockServers(string name, bool isRedis, int count) : IDispo
     /// <summary>Starts the servers that are not running.</summary>
     public void Start()
     {
-        foreach (var (index, address) in addresses.Index())
+        foreach (var id in Enumerable.Range(1, count).Where(id => !IsStarted(id)))
         {
-            var data = Directory.CreateDirectory(Path.Combine(directory, $"{index}")).FullName;
+            var data = Directory.CreateDirectory(GetPath(id)).FullName;
             var redis = Programs.Create(
-                "redis-server", "--bind", "127.0.0.1", "--port", address.Split(':')[1], "--dir", data, "--save", "",
+                "redis-server", "--bind", "127.0.0.1", "--port", $"{GetPeerPort(id)}", "--dir", data, "--save", "",
                 "--appendonly", count > 1 ? "yes" : "no", "--appendfsync", "always");
-            servers[index] ??= isRedis
-                ? ProcessCluster.StartServer(redis, package: "redis-server")
-                : StartChild(["lock-voter", $"{index + 1}", data, .. addresses]);
+            var command = isRedis ? redis : ServiceProcess.Create(["lock-voter", $"{id}", data, .. Addresses]);
+            Start(id, ServerCluster.PrintErrors(command), package: isRedis ? "redis-server" : null);
         }
     }
 
-    /// <summary>Returns the index of the server whose loss costs the most: the leader, or any Redis.</summary>
+    /// <summary>Returns the number of the server whose loss costs the most: the leader, or any Redis.</summary>
     public async Task<int> FindLeaderAsync()
     {
-        if (isRedis) return 0;
+        if (isRedis) return 1;
 
         // Only the connections of this client matter, so any state machine will do.
-        await using var client = RaftClient.Connect(new() { Cluster = "locks", Addresses = addresses }, new Bank());
+        await using var client = RaftClient.Connect(new() { Cluster = "locks", Addresses = Addresses }, new Bank());
         await LockComparison.PauseAsync(TimeSpan.FromSeconds(1));
-        return (int)client.CurrentNode.IfNone(() => throw new InvalidOperationException("No voter answers")).Value - 1;
-    }
-
-    public void Kill(int index)
-    {
-        servers[index]?.Dispose();
-        servers[index] = null;
-    }
-
-    public void Dispose()
-    {
-        for (var index = 0; index < count; index++) Kill(index);
-        Directory.Delete(directory, recursive: true);
+        return (int)client.CurrentNode.IfNone(() => throw new InvalidOperationException("No voter answers")).Value;
     }
 }

@@ -26,7 +26,7 @@ internal sealed record AblationWorkload(string Kind, int Callers)
     {
         using var stop = new CancellationTokenSource();
         await using var bank = new HostedCluster<ImmutableDictionary<string, long>, Deposit, long>(new Bank(), BankQueries.Balance);
-        await bank.StartAsync();
+        await bank.StartAll();
         await using var remote = bank.Connect();
         var leader = bank.Leader;
         Func<Task> call = Kind switch

@@ -5,13 +5,14 @@ using System.Net.Sockets;
 using System.Text;
 using System.Threading;
 using System.Threading.Tasks;
+using CliWrap;
 using DotNext.Net.Cluster.Consensus.Raft;
 
 namespace RxRaft.Benchmarks;
 
 /// <summary>Three processes of this program, each with a node of DotNext. Only the leader accepts writes.</summary>
 /// <param name="electionMs">The minimum election timeout. The maximum is twice as long.</param>
-internal sealed class DotNextProcesses(int electionMs) : ProcessCluster("DotNext")
+internal sealed class DotNextProcesses(int electionMs) : ServerCluster("DotNext")
 {
     private const string NodeCommand = "dotnext-node";
 
@@ -37,13 +38,13 @@ internal sealed class DotNextProcesses(int electionMs) : ProcessCluster("DotNext
         while (true) _ = ServeAsync(node, await listener.AcceptSocketAsync());
     }
 
-    protected override TestProcess StartProcess(int id, string dataDirectory) => StartServer(Programs.Dotnet([
-        typeof(DotNextProcesses).Assembly.Location, NodeCommand, dataDirectory, $"{electionMs}", $"{GetPort(id)}", $"{GetPeerPort(id)}",
-        .. NodeIds.Select(node => $"{GetPeerPort(node)}")]));
+    protected override Command CreateCommand(int id, string dataDirectory) => Programs.Dotnet([
+        typeof(DotNextProcesses).Assembly.Location, NodeCommand, dataDirectory, $"{electionMs}",
+        $"{GetClientPort(id)}", $"{GetPeerPort(id)}", .. NodeIds.Select(node => $"{GetPeerPort(node)}")]);
 
     public override async Task<(bool IsLeader, string View)> GetStatusAsync(int id, CancellationToken cancellationToken)
     {
-        var view = await Client.SendAsync(GetPort(id), "INFO", cancellationToken);
+        var view = await Client.SendAsync(GetClientPort(id), "INFO", cancellationToken);
         return (view.StartsWith($"127.0.0.1:{GetPeerPort(id)} ", StringComparison.Ordinal), view);
     }
 

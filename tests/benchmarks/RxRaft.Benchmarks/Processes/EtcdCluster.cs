@@ -6,12 +6,13 @@ using System.Net.Http;
 using System.Text.Json.Nodes;
 using System.Threading;
 using System.Threading.Tasks;
+using CliWrap;
 
 namespace RxRaft.Benchmarks;
 
 /// <summary>Three etcd processes with files on disk, and a driver in Go that uses etcd's own client.</summary>
 /// <param name="electionMs">The minimum election timeout. The maximum is twice as long.</param>
-internal sealed class EtcdCluster(int electionMs = 1000) : ProcessCluster("etcd")
+internal sealed class EtcdCluster(int electionMs = 1000) : ServerCluster("etcd", package: "etcd-server")
 {
     private static readonly HttpClient Http = new(new SocketsHttpHandler { UseProxy = false });
     private static readonly string Put = $$"""{"key":"a2V5","value":"{{Convert.ToBase64String(new byte[64])}}"}""";
@@ -46,12 +47,12 @@ internal sealed class EtcdCluster(int electionMs = 1000) : ProcessCluster("etcd"
     }
 
     /// <summary>Starts the driver of an <see cref="EtcdFleet"/>, whose workers connect to the given nodes.</summary>
-    public TestProcess StartWorkers(IEnumerable<int> nodes, TimeSpan lifetime) => StartServer(
-        Programs.Create(DriverPath, "-endpoints", FormatEndpoints(nodes), "-test", "workers", "-lifetime", $"{lifetime.TotalSeconds:F0}"));
+    public TestProcess StartWorkers(IEnumerable<int> nodes, TimeSpan lifetime) =>
+        StartDriver("-endpoints", FormatEndpoints(nodes), "-test", "workers", "-lifetime", $"{lifetime.TotalSeconds:F0}");
 
     /// <summary>Starts the driver in growth.go, with one watch for each of so many keys.</summary>
     public TestProcess StartWatches(int keys) =>
-        StartServer(Programs.Create(DriverPath, "-endpoints", FormatEndpoints(NodeIds), "-test", "growth", "-watchers", $"{keys}"));
+        StartDriver("-endpoints", FormatEndpoints(NodeIds), "-test", "growth", "-watchers", $"{keys}");
 
     public override async Task<bool> WriteAsync(int id, CancellationToken cancellationToken) =>
         await PostAsync(id, "kv/put", Put, cancellationToken) is not null;
@@ -62,18 +63,20 @@ internal sealed class EtcdCluster(int electionMs = 1000) : ProcessCluster("etcd"
         return ($"{status["leader"]}" == $"{status["header"]!["member_id"]}", $"{status["leader"]} {status["raftIndex"]}");
     }
 
-    protected override TestProcess StartProcess(int id, string dataDirectory) => StartServer(Programs.Create("etcd", [
+    protected override Command CreateCommand(int id, string dataDirectory) => Programs.Create("etcd", [
         "--name", $"n{id}", "--data-dir", dataDirectory, "--log-level", "error", "--logger", "zap", "--log-outputs", $"{dataDirectory}.log",
         "--election-timeout", $"{electionMs}", "--heartbeat-interval", $"{electionMs / 10}",
         "--listen-client-urls", GetClientUrl(id), "--advertise-client-urls", GetClientUrl(id),
         "--listen-peer-urls", GetPeerUrl(id), "--initial-advertise-peer-urls", GetPeerUrl(id), "--initial-cluster-state", "new",
-        "--initial-cluster", string.Join(',', NodeIds.Select(node => $"n{node}={GetPeerUrl(node)}"))]), package: "etcd-server");
+        "--initial-cluster", string.Join(',', NodeIds.Select(node => $"n{node}={GetPeerUrl(node)}"))]);
 
-    private string DriverPath => Path.Combine(RootDirectory, "driver");
+    private string DriverPath => GetPath("driver");
 
     private async Task<string> FindLeaderAsync() => (await RunDriverAsync("-endpoints", FormatEndpoints(NodeIds))).Trim();
 
-    private string FormatEndpoints(IEnumerable<int> nodes) => string.Join(',', nodes.Select(id => $"127.0.0.1:{GetPort(id)}"));
+    private string FormatEndpoints(IEnumerable<int> nodes) => string.Join(',', nodes.Select(id => $"127.0.0.1:{GetClientPort(id)}"));
+
+    private TestProcess StartDriver(params string[] args) => new(PrintErrors(Programs.Create(DriverPath, args)));
 
     private Task<string> RunDriverAsync(params string[] args) => Programs.Create(DriverPath, args).RunAsync();
 
@@ -95,7 +98,7 @@ internal sealed class EtcdCluster(int electionMs = 1000) : ProcessCluster("etcd"
         return reply.IsSuccessStatusCode ? await reply.Content.ReadAsStringAsync(cancellationToken) : null;
     }
 
-    private string GetClientUrl(int node) => $"http://127.0.0.1:{GetPort(node)}";
+    private string GetClientUrl(int node) => $"http://127.0.0.1:{GetClientPort(node)}";
 
     private string GetPeerUrl(int node) => $"http://127.0.0.1:{GetPeerPort(node)}";
 }

@@ -96,16 +96,16 @@ internal static class FailoverTime
         // Without some writes now, a new process would begin to optimize their code just when the leader is killed.
         using var warmUp = new CancellationTokenSource(TimeSpan.FromSeconds(1.5));
         while (!warmUp.IsCancellationRequested)
-            await Task.WhenAll([PauseAsync(10), .. ProcessCluster.NodeIds.Select(id => row.Cluster.TryWriteAsync(id, warmUp.Token))]);
+            await Task.WhenAll([PauseAsync(10), .. ServerCluster.NodeIds.Select(id => row.Cluster.TryWriteAsync(id, warmUp.Token))]);
         await Task.WhenAll(sinceKill, sinceStart);
 
         static async Task PauseAsync(int milliseconds) => await Observable.Timer(TimeSpan.FromMilliseconds(milliseconds));
     }
 
-    private static async Task<LeaderKill> MeasureAsync(ProcessCluster cluster) =>
+    private static async Task<LeaderKill> MeasureAsync(ServerCluster cluster) =>
         await LeaderKill.MeasureAsync(cluster) ?? await MeasureAsync(cluster);
 
-    private sealed record Row(ProcessCluster Cluster, int ElectionMs, int Every)
+    private sealed record Row(ServerCluster Cluster, int ElectionMs, int Every)
     {
         public List<LeaderKill> Kills { get; } = [];
 

@@ -18,18 +18,18 @@ internal sealed record LeaderKill(double FromClose, double FromKill)
 
     /// <summary>Kills the leader with SIGKILL while clients write at all nodes.</summary>
     /// <returns>Null if another node became the leader before the kill. Then no node is killed.</returns>
-    public static async Task<LeaderKill?> MeasureAsync(ProcessCluster cluster)
+    public static async Task<LeaderKill?> MeasureAsync(ServerCluster cluster)
     {
         var leader = await cluster.WaitForLeaderAsync();
         using var toLeader = new Socket(SocketType.Stream, ProtocolType.Tcp);
-        await toLeader.ConnectAsync(IPAddress.Loopback, cluster.GetPort(leader));
+        await toLeader.ConnectAsync(IPAddress.Loopback, cluster.GetClientPort(leader));
         using var stop = new CancellationTokenSource(3 * MaxWait);
 
         // Opens the connections for the later writes, which is no part of a fail-over.
-        await Task.WhenAll(ProcessCluster.NodeIds.SelectMany(id => Enumerable.Repeat(id, 3 * WritersPerNode))
+        await Task.WhenAll(ServerCluster.NodeIds.SelectMany(id => Enumerable.Repeat(id, 3 * WritersPerNode))
             .Select(id => cluster.TryWriteAsync(id, stop.Token)));
         var isKilled = false;
-        var writes = ProcessCluster.NodeIds.SelectMany(id => Enumerable.Repeat(id, WritersPerNode)).Select(KeepWritingAsync).ToList();
+        var writes = ServerCluster.NodeIds.SelectMany(id => Enumerable.Repeat(id, WritersPerNode)).Select(KeepWritingAsync).ToList();
         try
         {
             await Observable.Timer(TimeSpan.FromMilliseconds(Random.Shared.Next(200, 300)));
@@ -37,7 +37,7 @@ internal sealed record LeaderKill(double FromClose, double FromKill)
 
             // A thread of its own, so that the closing of the sockets is not noticed late.
             var result = await Task.Factory.StartNew(Kill, stop.Token, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-            cluster.KillNode(leader);
+            cluster.Kill(leader);
             return result;
         }
         finally
@@ -50,7 +50,7 @@ internal sealed record LeaderKill(double FromClose, double FromKill)
         {
             var watch = Stopwatch.StartNew();
             isKilled = true;
-            cluster.GetProcess(leader).Kill();
+            cluster[leader].Kill();
             toLeader.Poll(MaxWait, SelectMode.SelectRead);
             var closedAt = watch.Elapsed.TotalMilliseconds;
             var acknowledgedAt = WaitForWrite(cluster, leader, watch, writes, stop.Token);
@@ -66,12 +66,12 @@ internal sealed record LeaderKill(double FromClose, double FromKill)
 
     /// <summary>Starts new writes at intervals: etcd loses those that it forwards to the dead leader, and DotNext rejects them.</summary>
     private static double WaitForWrite(
-        ProcessCluster cluster, int killed, Stopwatch watch, List<Task> writes, CancellationToken cancellationToken)
+        ServerCluster cluster, int killed, Stopwatch watch, List<Task> writes, CancellationToken cancellationToken)
     {
         var acknowledged = new TaskCompletionSource<double>();
         while (watch.Elapsed < MaxWait)
         {
-            writes.AddRange(ProcessCluster.NodeIds.Where(id => id != killed).Select(WriteAsync));
+            writes.AddRange(ServerCluster.NodeIds.Where(id => id != killed).Select(WriteAsync));
             if (acknowledged.Task.Wait(RetryInterval, cancellationToken)) return acknowledged.Task.Result;
         }
 

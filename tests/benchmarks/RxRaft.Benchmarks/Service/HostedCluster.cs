@@ -9,69 +9,62 @@ using Microsoft.Extensions.Hosting;
 namespace RxRaft.Benchmarks;
 
 /// <summary>Three hosts in this process, as the README starts them: TCP, files, and default settings.</summary>
-internal sealed class HostedCluster<TState, TCommand, TResult>(
-    IStateMachine<TState, TCommand, TResult> machine, params RaftQuery[] queries) : IAsyncDisposable
+internal sealed class HostedCluster<TState, TCommand, TResult> : HostCluster
 {
-    private readonly DirectoryInfo directory = Directory.CreateTempSubdirectory("rxraft-service-");
-    private readonly string[] addresses = ServiceProcess.CreateAddresses();
-    private IHost[] hosts = [];
+    private readonly IStateMachine<TState, TCommand, TResult> machine;
+    private readonly RaftQuery[] queries;
 
-    public RaftNode<TState, TCommand, TResult> Leader => Nodes.First(node => node.Status.Role is NodeRole.Leader);
+    public HostedCluster(IStateMachine<TState, TCommand, TResult> machine, params RaftQuery[] queries) : base(count: 3)
+    {
+        (this.machine, this.queries) = (machine, queries);
+        IsDurable = true;
+        Options.Clear();
+        Options["Cluster"] = "service";
+    }
 
-    public IEnumerable<RaftNode<TState, TCommand, TResult>> Nodes => hosts.Select(GetNode);
+    public RaftNode<TState, TCommand, TResult> Leader => Members.First(node => node.Status.Role is NodeRole.Leader);
+
+    public IEnumerable<RaftNode<TState, TCommand, TResult>> Members => Ids.Select(GetMember);
 
     /// <summary>Whether the nodes record their inputs.</summary>
     public bool HasJournals { get; init; }
 
-    public async Task StartAsync()
+    /// <summary>Starts the nodes, and waits until each of them serves.</summary>
+    public override async Task StartAll(params string[] options)
     {
-        hosts = await Task.WhenAll(Enumerable.Range(1, 3).Select(StartHostAsync));
-        await WaitForLeaderAsync();
+        await base.StartAll(options);
+        await ReadEverywhereAsync();
     }
 
+    public override string[] GetNodeArguments(NodeId id, params string[] options) =>
+        base.GetNodeArguments(id, HasJournals ? [$"Journal:Directory={GetPath($"journal-{id}")}", .. options] : options);
+
     public RaftClient<TState, TCommand, TResult> Connect() =>
-        RaftClient.Connect(new() { Cluster = "service", Addresses = addresses }, machine);
+        RaftClient.Connect(new() { Cluster = "service", Addresses = [.. Ids.Select(GetAddress)] }, machine);
 
     /// <summary>Returns the total length of a node's files. A running node may delete one at any time.</summary>
-    public long GetDiskBytes(RaftNode node) =>
-        new DirectoryInfo(Path.Combine(directory.FullName, $"{node.Id.Value}")).GetFiles().Sum(file => file.Exists ? file.Length : 0);
+    public long GetDiskBytes(RaftNode node) => new DirectoryInfo(GetPath(node.Id)).GetFiles().Sum(file => file.Exists ? file.Length : 0);
 
     /// <returns>The time from the start of the follower to its first read.</returns>
     public async Task<TimeSpan> RestartFollowerAsync()
     {
-        await WaitForLeaderAsync();     // a forced collection may have paused all nodes for longer than the election timeout
-        var index = Leader.Id.Value == 1 ? 1 : 0;
-        await StopAsync(hosts[index]);
+        await ReadEverywhereAsync();     // a forced collection may have paused all nodes for longer than the election timeout
+        var follower = Leader.Id == S1 ? S2 : S1;
+        await ShutDown(follower);
         var clock = Stopwatch.StartNew();
-        hosts[index] = await StartHostAsync(index + 1);
-        await GetNode(hosts[index]).ReadAsync(_ => 0);
+        await Start(follower);
+        await GetMember(follower).ReadAsync(_ => 0);
         return clock.Elapsed;
     }
 
-    public async ValueTask DisposeAsync()
+    protected override IHost CreateHost(string[] arguments)
     {
-        await Task.WhenAll(hosts.Select(StopAsync));
-        directory.Delete(recursive: true);
-    }
-
-    private static async Task StopAsync(IHost host)
-    {
-        await host.StopAsync();
-        host.Dispose();
-    }
-
-    private async Task WaitForLeaderAsync() => await Task.WhenAll(Nodes.Select(node => node.ReadAsync(_ => 0)));
-
-    private async Task<IHost> StartHostAsync(int id)
-    {
-        var builder = ServiceProcess.CreateNodeBuilder(id, directory.FullName, addresses);
-        if (HasJournals) builder.Configuration["Raft:Journal:Directory"] = Path.Combine(directory.FullName, $"journal-{id}");
+        var builder = ServiceProcess.CreateBuilder(arguments);
         builder.Services.AddRaft(builder.Configuration.GetSection("Raft"), machine).ServeClients(queries);
-        var host = builder.Build();
-        await host.StartAsync();
-        return host;
+        return builder.Build();
     }
 
-    private static RaftNode<TState, TCommand, TResult> GetNode(IHost host) =>
-        host.Services.GetRequiredService<RaftNode<TState, TCommand, TResult>>();
+    private async Task ReadEverywhereAsync() => await Task.WhenAll(Members.Select(node => node.ReadAsync(_ => 0)));
+
+    private RaftNode<TState, TCommand, TResult> GetMember(NodeId id) => GetService<RaftNode<TState, TCommand, TResult>>(id);
 }

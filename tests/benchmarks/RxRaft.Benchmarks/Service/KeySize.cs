@@ -20,7 +20,7 @@ internal static class KeySize
     private static async Task MeasureAsync(int keys)
     {
         await using var bank = new HostedCluster<ImmutableDictionary<string, long>, Deposit, long>(new Bank());
-        await bank.StartAsync();
+        await bank.StartAll();
         var leader = bank.Leader;
         await CommitSample.RepeatAsync(WarmUpCommands, _ => leader.ProposeAsync(new Deposit(Deposit.DrawAccount(), 0)));
         var before = await MeasureNodeAsync();
@@ -33,13 +33,13 @@ internal static class KeySize
         // After a snapshot at each node, so that the logs are short.
         async Task<(double Memory, double Snapshot)> MeasureNodeAsync()
         {
-            foreach (var node in bank.Nodes)
+            foreach (var node in bank.Members)
             {
                 await node.ReadAsync(_ => 0);
                 await node.Operators.TryTakeSnapshot();
             }
 
-            return (GC.GetTotalMemory(forceFullCollection: true) / bank.Nodes.Count(), leader.State.Snapshot.Size);
+            return (GC.GetTotalMemory(forceFullCollection: true) / bank.Members.Count(), leader.State.Snapshot.Size);
         }
     }
 }

@@ -92,7 +92,7 @@ internal static class ServiceComparison
         var token = stop.Token;
         var balance = BankQueries.Balance;
         await using var bank = new HostedCluster<ImmutableDictionary<string, long>, Deposit, long>(new Bank(), balance);
-        await bank.StartAsync();
+        await bank.StartAll();
         await using var remote = bank.Connect();
         var leader = bank.Leader;
         await CommitSample.CallAsync(() => leader.ProposeAsync(Deposit.Draw(), token), callers: 64, ProcessWarmUp);
@@ -102,7 +102,7 @@ internal static class ServiceComparison
 
         await using (var recorded = new HostedCluster<ImmutableDictionary<string, long>, Deposit, long>(new Bank()) { HasJournals = true })
         {
-            await recorded.StartAsync();
+            await recorded.StartAll();
             var node = recorded.Leader;
             await MeasureAsync("RxRaft, the bank with a journal", () => node.ProposeAsync(Deposit.Draw(), token), duration);
         }

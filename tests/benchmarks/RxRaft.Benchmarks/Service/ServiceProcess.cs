@@ -1,6 +1,4 @@
 using System.Collections.Generic;
-using System.IO;
-using System.Linq;
 using CliWrap;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -13,19 +11,11 @@ internal static class ServiceProcess
     public static Command Create(params IEnumerable<string> arguments) =>
         Programs.Dotnet([typeof(ServiceProcess).Assembly.Location, .. arguments]);
 
-    /// <summary>Returns a builder with the settings of a node in its section <c>Raft</c>.</summary>
-    public static HostApplicationBuilder CreateNodeBuilder(int id, string directory, string[] addresses)
+    /// <summary>Returns a builder whose host prints its errors.</summary>
+    public static HostApplicationBuilder CreateBuilder(string[] arguments)
     {
-        var builder = Host.CreateEmptyApplicationBuilder(new());
+        var builder = Host.CreateEmptyApplicationBuilder(new() { Args = arguments });
         builder.Logging.AddConsole(console => console.LogToStandardErrorThreshold = LogLevel.Trace).SetMinimumLevel(LogLevel.Error);
-        var section = builder.Configuration.GetSection("Raft");
-        section["Cluster"] = "service";
-        section["Id"] = $"{id}";
-        section["Listen"] = addresses[id - 1];
-        section["DataDirectory"] = Path.Combine(directory, $"{id}");
-        foreach (var (index, address) in addresses.Index()) section[$"Peers:{index + 1}"] = address;
         return builder;
     }
-
-    public static string[] CreateAddresses() => [.. FreePorts.GetPorts(3).Select(port => $"127.0.0.1:{port}")];
 }

@@ -34,7 +34,7 @@ internal static class StateCost
     {
         using var stop = new CancellationTokenSource();
         await using var bank = new HostedCluster<ImmutableDictionary<string, long>, Deposit, long>(new Bank());
-        await bank.StartAsync();
+        await bank.StartAll();
         var leader = bank.Leader;
         await CommitSample.RepeatAsync(accounts, DepositAsync);
         var sample = await CommitSample.MeasureAsync(() => DepositAsync(Random.Shared.Next(accounts)), 64, TimeSpan.FromSeconds(20));

@@ -54,7 +54,7 @@ internal static class WarmUpEffect
     {
         using var stop = new CancellationTokenSource();
         await using var bank = new HostedCluster<ImmutableDictionary<string, long>, Deposit, long>(new Bank());
-        await bank.StartAsync();
+        await bank.StartAll();
         var leader = bank.Leader;
         await load(() => leader.ProposeAsync(Deposit.Draw(), stop.Token));
     }

@@ -6,14 +6,14 @@ namespace RxRaft.Benchmarks;
 /// <summary>Workers with etcd's own client, in the driver that is written in Go.</summary>
 internal sealed class EtcdFleet(EtcdCluster servers, TestProcess driver) : IWorkerFleet
 {
-    public ProcessCluster Servers => servers;
+    public ServerCluster Servers => servers;
 
     /// <param name="usesOnlyLeader">Whether workers get only the address of the leader. Followers pass each renewal on to it.</param>
     public static async Task<EtcdFleet> StartAsync(bool usesOnlyLeader)
     {
         var servers = await EtcdCluster.StartAsync();
         var leader = await servers.WaitForLeaderAsync();
-        return new(servers, servers.StartWorkers(usesOnlyLeader ? [leader] : ProcessCluster.NodeIds, WorkerComparison.Lifetime));
+        return new(servers, servers.StartWorkers(usesOnlyLeader ? [leader] : ServerCluster.NodeIds, WorkerComparison.Lifetime));
     }
 
     public Task AddAsync() => AskAsync("add");

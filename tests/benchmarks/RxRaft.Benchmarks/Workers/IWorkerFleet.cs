@@ -5,7 +5,7 @@ namespace RxRaft.Benchmarks;
 /// <summary>Three servers, and idle workers that each have their own client, connections and lease.</summary>
 internal interface IWorkerFleet : IDisposable
 {
-    ProcessCluster Servers { get; }
+    ServerCluster Servers { get; }
 
     /// <summary>Starts a worker. It may own nothing yet.</summary>
     Task AddAsync();

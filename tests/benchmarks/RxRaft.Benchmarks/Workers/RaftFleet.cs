@@ -19,7 +19,7 @@ internal sealed class RaftFleet(int partitions) : IWorkerFleet
     private readonly Stack<IHost> hosts = [];
     private readonly ConcurrentDictionary<int, IHost> owners = [];
 
-    public ProcessCluster Servers => servers;
+    public ServerCluster Servers => servers;
 
     public async Task AddAsync()
     {

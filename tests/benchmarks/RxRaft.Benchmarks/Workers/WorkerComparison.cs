@@ -98,7 +98,7 @@ internal static class WorkerComparison
         return FormattableString.Invariant($"{times.Median(time => time):F0} / {times.Max():F0}");
     }
 
-    private static async Task<long> GetLogIndexAsync(ProcessCluster servers) =>
+    private static async Task<long> GetLogIndexAsync(ServerCluster servers) =>
         long.Parse((await servers.GetStatusAsync(id: 1, default)).View.Split(' ')[1], CultureInfo.InvariantCulture);
 
     private static void Report(string name, IEnumerable<string> cells) => Console.WriteLine($"| {name} | {string.Join(" | ", cells)} |");

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Linq;
 using System.Threading;
 using System.Threading.Tasks;
+using CliWrap;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
@@ -12,7 +13,7 @@ namespace RxRaft.Benchmarks;
 /// <summary>Three processes with the part of the workers, default settings and the default garbage collector.</summary>
 /// <param name="hasBank">Whether they also serve the bank.</param>
 /// <param name="hasLocks">Whether they also have the part of the locks.</param>
-internal sealed class WorkerServers(bool hasBank = false, bool hasLocks = false) : ProcessCluster("RxRaft")
+internal sealed class WorkerServers(bool hasBank = false, bool hasLocks = false) : ServerCluster("RxRaft")
 {
     private const string NodeCommand = "workers-node", HeapRequest = "heap", ReadyRequest = "ready";
 
@@ -33,23 +34,23 @@ internal sealed class WorkerServers(bool hasBank = false, bool hasLocks = false)
 
     public override async Task<(bool IsLeader, string View)> GetStatusAsync(int id, CancellationToken cancellationToken)
     {
-        var view = await GetProcess(id).RequestAsync("status");
+        var view = await this[id].RequestAsync("status");
         return (view.StartsWith($"{id} ", StringComparison.Ordinal), view);
     }
 
     /// <summary>Returns the bytes of all live objects of a node.</summary>
     public async Task<long> MeasureHeapAsync(int id) =>
-        long.Parse(await GetProcess(id).RequestAsync(HeapRequest), CultureInfo.InvariantCulture);
+        long.Parse(await this[id].RequestAsync(HeapRequest), CultureInfo.InvariantCulture);
 
     /// <summary>Returns whether no health check of a node fails. A node with all entries may still be applying them.</summary>
-    public async Task<bool> IsReadyAsync(int id) => bool.Parse(await GetProcess(id).RequestAsync(ReadyRequest));
+    public async Task<bool> IsReadyAsync(int id) => bool.Parse(await this[id].RequestAsync(ReadyRequest));
 
     /// <summary>Stops a node as a deployment does: it first hands its leadership over.</summary>
     public async Task StopNodeAsync(int id)
     {
-        GetProcess(id).CloseInput();
-        await GetProcess(id).WaitForExit();
-        KillNode(id);
+        this[id].CloseInput();
+        await this[id].WaitForExit();
+        Kill(id);
     }
 
     /// <summary>Returns a builder with the settings of a client of these servers in its section <c>Raft</c>.</summary>
@@ -62,12 +63,16 @@ internal sealed class WorkerServers(bool hasBank = false, bool hasLocks = false)
         return builder;
     }
 
-    protected override TestProcess StartProcess(int id, string dataDirectory) =>
-        StartServer(ServiceProcess.Create([NodeCommand, $"{id}", RootDirectory, $"{hasBank}", $"{hasLocks}", .. Addresses]));
+    protected override Command CreateCommand(int id, string dataDirectory) =>
+        ServiceProcess.Create([NodeCommand, $"{id}", dataDirectory, $"{hasBank}", $"{hasLocks}", .. Addresses]);
 
     private static async Task RunNodeAsync(int id, string directory, bool hasBank, bool hasLocks, string[] addresses)
     {
-        var builder = ServiceProcess.CreateNodeBuilder(id, directory, addresses);
+        var builder = ServiceProcess.CreateBuilder(
+        [
+            "Raft:Cluster=service", $"Raft:Id={id}", $"Raft:Listen={addresses[id - 1]}", $"Raft:DataDirectory={directory}",
+            .. addresses.Select((address, index) => $"Raft:Peers:{index + 1}={address}"),
+        ]);
         var section = builder.Configuration.GetSection("Raft");
         var raft = hasBank
             ? builder.Services.AddRaft(section, new Bank()).ServeClients(BankQueries.All)
