@@ -5,7 +5,7 @@ using RxRaft.Protocol;
 namespace RxRaft.Testing;
 
 /// <summary>One installation of the application of a swarm: its cluster, its processes and their requests.</summary>
-internal sealed class Site : IDisposable
+internal sealed class Site : Fleet, IDisposable
 {
     private static readonly DateTimeOffset FirstDay = new(2000, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
@@ -38,15 +38,17 @@ internal sealed class Site : IDisposable
 
     public Swarm Swarm { get; }
 
-    public SimulatedCluster Cluster { get; }
+    public override SimulatedCluster Cluster { get; }
 
-    public RunTrace Trace { get; }
+    public override RunTrace Trace { get; }
+
+    /// <remarks>Timeouts only get shorter, because the limits of the manual and of a test's rules assume the usual ones.</remarks>
+    public override FaultSizes Sizes { get; } = new(
+        MaxEffectsBeforeCrash: 100,
+        WriteLatencies: [TimeSpan.FromSeconds(0.1), TimeSpan.FromSeconds(1.2), TimeSpan.FromSeconds(25)],
+        TimeoutFactors: [0.5, 0.75]);
 
     public WorkLog Work { get; }
-
-    public List<SwarmProcess> Processes { get; } = [];
-
-    public List<Incident> Incidents { get; } = [];
 
     public List<Caller> Callers { get; }
 
@@ -62,12 +64,6 @@ internal sealed class Site : IDisposable
     public bool HasFeatureLevelLimit => Members.Exists(node => node.RunningNode?.State.Options.FeatureLevelLimit is not null);
 
     public ClientNetwork Network => SimulatedHosts.Of(Cluster).Network;
-
-    public List<SwarmProcess> Deployed => Processes.FindAll(process => process.IsDeployed);
-
-    public List<SwarmProcess> Members => Processes.FindAll(process => process is { IsDeployed: true, IsNode: true });
-
-    public SwarmProcess? Leader => Cluster.Leader.Case is NodeId leader ? Find($"{leader}") : null;
 
     /// <summary>Whether a fault affects all processes. One that may last is left out: it must not keep the cluster from serving.</summary>
     public bool HasSharedFault =>
@@ -100,7 +96,13 @@ internal sealed class Site : IDisposable
 
     public void Dispose() => Cluster.Dispose();
 
-    public SwarmProcess Find(string name) => Processes.Find(process => process.Name == name)!;
+    public override void ShutDown(SwarmProcess process) => process.Stop();
+
+    public override void CheckFiles(SwarmProcess node) => _ = node.CallAsync(_ =>
+    {
+        node.Storage.CheckFiles();
+        return Task.CompletedTask;
+    });
 
     private void RegisterNode(NodeId node, IHostApplicationBuilder builder) => Find($"{node}").Register(builder);
 

@@ -21,17 +21,18 @@ public sealed class SwarmProcess
     /// <summary>Just below the default <c>ShutdownTimeout</c>. An application that has changed that is not checked.</summary>
     private static readonly TimeSpan ShutdownLimit = TimeSpan.FromSeconds(27);
 
-    private readonly Site site;
+    private readonly Fleet fleet;
     private readonly SimulatedClient? client;
     private TimeSpan startedAt;
     private TimeSpan? endedAt = -RestartDelay;
     private TimeSpan? killAt;
 
-    internal SwarmProcess(Site site, ProcessGroup group, NodeId node) => (this.site, Group, Node, Name) = (site, group, node, $"{node}");
+    internal SwarmProcess(Fleet fleet, ProcessGroup group, NodeId node) =>
+        (this.fleet, Group, Node, Name) = (fleet, group, node, $"{node}");
 
-    internal SwarmProcess(Site site, ProcessGroup group, string name)
+    internal SwarmProcess(Fleet fleet, ProcessGroup group, string name)
     {
-        (this.site, Group, Name) = (site, group, name);
+        (this.fleet, Group, Name) = (fleet, group, name);
         client = new(SimulatedHosts.Of(Cluster), name, Register);
     }
 
@@ -51,7 +52,7 @@ public sealed class SwarmProcess
     public bool IsRunning => client?.IsRunning ?? Cluster.IsRunning(Node);
 
     /// <summary>Whether it should work: no fault affects it, and the operator has not stopped it. This asks no health check.</summary>
-    public bool IsHealthy => IsEnabled && !site.Incidents.Exists(incident => incident.Affects(this));
+    public bool IsHealthy => IsEnabled && !fleet.Incidents.Exists(incident => incident.Affects(this));
 
     /// <summary>The alarms that its node has at the moment. Empty for a client, and while the node does not run.</summary>
     public IReadOnlyList<Alarm> Alarms => RunningNode is null ? [] : [.. Cluster.GetState(Node).Alarms];
@@ -69,6 +70,12 @@ public sealed class SwarmProcess
 
     /// <summary>What the operator has set for the next starts; null to keep the option of the application.</summary>
     internal int? FeatureLevelLimit { get; set; }
+
+    /// <summary>Whether its next starts have a later version of RxRaft.</summary>
+    internal bool HasNextLibrary { get; set; }
+
+    /// <summary>By which factor the timeouts for its next starts differ from those in the options of the cluster.</summary>
+    internal double TimeoutFactor { get; set; } = 1;
 
     internal TimeSpan HandshakeTime
     {
@@ -105,10 +112,10 @@ public sealed class SwarmProcess
     /// <summary>Zero while it runs.</summary>
     internal TimeSpan Downtime => Cluster.Now - endedAt ?? TimeSpan.Zero;
 
-    private SimulatedCluster Cluster => site.Cluster;
+    private SimulatedCluster Cluster => fleet.Cluster;
 
     internal SimulatedApplication? Application =>
-        !IsRunning ? null : client?.Application ?? ((SimulatedHost)Cluster.GetHost(Node)!).Application;
+        !IsRunning ? null : client?.Application ?? ((SimulatedHost?)Cluster.GetHost(Node))?.Application;
 
     /// <summary>Kills it, if it runs. The supervisor starts it again. Its own code continues until it waits.</summary>
     public void Kill() => End(Cluster.Kill, Cluster.Kill);
@@ -119,7 +126,7 @@ public sealed class SwarmProcess
     internal bool Has(AlarmKind alarm) => RunningNode is not null && Cluster.GetState(Node).HasAlarm(alarm);
 
     internal bool Has(Fault fault) =>
-        site.Incidents.Exists(incident => incident.IsActive && incident.Target == this && incident.Fault == fault);
+        fleet.Incidents.Exists(incident => incident.IsActive && incident.Target == this && incident.Fault == fault);
 
     internal void Register(IHostApplicationBuilder builder)
     {
@@ -153,7 +160,7 @@ public sealed class SwarmProcess
         if (endedAt is null && killAt is null)
         {
             LastExit = HostFailure is { } error ? $"{Name} has ended after {RunTrace.Format(error)}" : $"{Name} has ended";
-            site.Trace.AddDetail(LastExit);
+            fleet.Trace.AddDetail(LastExit);
             if (HostFailure is not null) FailedAt = Cluster.Now;
         }
         endedAt ??= Cluster.Now;
@@ -209,9 +216,9 @@ public sealed class SwarmProcess
     {
         if (Application!.ShutdownTimeout != new HostOptions().ShutdownTimeout) return;
 
-        var isExcused = site.Incidents.Exists(incident => incident.OverAt > Cluster.Now - GracePeriod && incident.Fault != Faults.Stop
+        var isExcused = fleet.Incidents.Exists(incident => incident.OverAt > Cluster.Now - GracePeriod && incident.Fault != Faults.Stop
             && (incident.Target == this || incident is { Target: null, Fault.IsProcedure: false }));
-        if (!isExcused) site.Trace.Fail(RuleKind.Liveness, "a shutdown ends", $"{Name} still runs after {RunTrace.Format(ShutdownLimit)}");
+        if (!isExcused) fleet.Trace.Fail(RuleKind.Liveness, "a shutdown ends", $"{Name} still runs after {RunTrace.Format(ShutdownLimit)}");
     }
 
     private void Start()

@@ -1,7 +1,7 @@
 namespace RxRaft.Testing;
 
 /// <summary>One run of a swarm of hosts, from its first phase to its last. Only this class advances the time.</summary>
-internal sealed class SwarmRun : IDisposable
+internal sealed class SwarmRun : IFaultRun, IDisposable
 {
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(100);
 
@@ -51,6 +51,10 @@ internal sealed class SwarmRun : IDisposable
     public RunTrace Trace => Site.Trace;
 
     public TimeSpan Now => Site.Cluster.Now;
+
+    Fleet IFaultRun.Fleet => Site;
+
+    IOperator IFaultRun.Operator => Operator;
 
     public static RunOutcome Play(SwarmCase test, Swarm swarm, Action<string>? log)
     {
@@ -159,7 +163,7 @@ internal sealed class SwarmRun : IDisposable
         var hadAlarms = new Remedies(this).ApplyAll();
         if (hasLastingFaults || hadAlarms)
         {
-            Schedule.EndAll(_ => true);
+            Site.EndAll(_ => true);
             Check(MinCheckTime);
         }
         foreach (var planned in Schedule.Plan.Where(planned => planned.Phase == FaultPhase.Repeated))

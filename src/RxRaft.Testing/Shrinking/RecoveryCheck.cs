@@ -16,6 +16,7 @@ internal sealed class RecoveryCheck(TimeSpan timeout) : RunCheck
     {
         var (start, proposed) = (runner.Now, Option<LogPosition>.None);
         foreach (var node in runner.Nodes) runner.TryApply(runner.CreateRestart(node));
+        if (CannotBootstrap(runner)) return None;
         if (!runner.Nodes.ForAll(node => HasQuorum(runner, runner.GetDurableState(node).Log.Configuration)
             && runner.FindState(node).ForAll(state => HasQuorum(runner, state.Configuration)))) return None;
 
@@ -36,6 +37,14 @@ internal sealed class RecoveryCheck(TimeSpan timeout) : RunCheck
         {
             Kind = $"{SimulationFailure.Liveness}: no {missing}",
         };
+    }
+
+    /// <summary>A part of a schedule may have a scale-up without the bootstrap before it. Different lists of members prevent one.</summary>
+    private static bool CannotBootstrap(ScheduleRunner runner)
+    {
+        var states = runner.Nodes.Bind(node => runner.FindState(node).ToSeq()).Strict();
+        var lists = states.Map(state => state.Identity.Discovery.ListedMembers).Filter(list => !list.IsEmpty).Strict();
+        return states.ForAll(state => state.Configuration.IsEmpty) && lists.Exists(list => !list.Equals(lists.Head));
     }
 
     /// <summary>

@@ -100,7 +100,7 @@ public sealed class SwarmTests
 
     [Fact]
     public void Fault_of_workloads_is_refused_for_hosts() =>
-        AssertRefused("needs WithWorkload", swarm => swarm.WithCounter().With(Faults.BusyLinks));
+        AssertRefused("needs WithWorkload", swarm => swarm.WithCounter().With(Faults.ScaleUp));
 
     [Fact]
     public void Empty_list_of_seeds_is_refused() => Assert.Throws<ArgumentException>(() => Swarm.Run([], swarm => swarm.WithCounter()));

@@ -12,7 +12,7 @@ public sealed class NodeStateCodecTests
     {
         var states = new List<NodeState>();
         for (var seed = 1UL; seed <= 3; seed++)
-            RandomFaults.RunCluster((state, input) =>
+            Campaign.RunWithFaults((state, input) =>
             {
                 var step = Raft.Step(state, input);
                 if (states.Count < 20_000) states.Add(step.State);

@@ -42,7 +42,7 @@ public sealed class ScheduleRunnerTests
     public void Events_that_are_no_longer_possible_are_skipped()
     {
         var recorder = new RunRecorder();
-        RandomFaults.RunCluster(recorder.WrapAlgorithm(Raft.Step), seed: 2, cluster => recorder.Attach(cluster)).Dispose();
+        Campaign.RunWithFaults(recorder.WrapAlgorithm(Raft.Step), seed: 2, cluster => recorder.Attach(cluster)).Dispose();
         var run = recorder.RecordedRun;
         var part = run.Events.AsEnumerable().Where((_, position) => position % 3 != 1).ToList();
 

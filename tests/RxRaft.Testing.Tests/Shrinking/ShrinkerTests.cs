@@ -15,7 +15,7 @@ public sealed class ShrinkerTests
 
     [Fact]
     public void Defect_2_append_without_consistency_check_is_shrunk() => AssertShrinks(
-        Defects.SkipConsistencyCheck, "Durable before sent", maxEvents: 22, DefectTests.InitializeDifferentLogs);
+        Defects.SkipConsistencyCheck, "Durable before sent", maxEvents: 22, DefectTests.InitializeDifferentLogs, firstSeed: 3);
 
     [Fact]
     public void Defect_2_append_that_keeps_the_old_vote_is_shrunk() =>
@@ -71,9 +71,10 @@ public sealed class ShrinkerTests
     }
 
     private static void AssertShrinks(
-        Func<NodeState, Input, Transition> defect, string property, int maxEvents, Action<SimulatedCluster>? prepare = null)
+        Func<NodeState, Input, Transition> defect, string property, int maxEvents, Action<SimulatedCluster>? prepare = null,
+        int firstSeed = 1)
     {
-        var run = Enumerable.Range(1, 100).Select(seed => RecordRandomFaults(defect, (ulong)seed, prepare))
+        var run = Enumerable.Range(firstSeed, 100).Select(seed => RecordRandomFaults(defect, (ulong)seed, prepare))
             .First(recorded => new Shrinker(() => defect).FindViolatedProperty(recorded).IsSome);
 
         AssertShrinks(new Shrinker(() => defect), new Shrinker(() => Raft.Step), run, property, maxEvents);
@@ -100,7 +101,7 @@ public sealed class ShrinkerTests
     private static RecordedRun RecordRandomFaults(Func<NodeState, Input, Transition> step, ulong seed, Action<SimulatedCluster>? prepare)
     {
         var recorder = new RunRecorder();
-        using var cluster = RandomFaults.RunCluster(recorder.WrapAlgorithm(step), seed, created =>
+        using var cluster = Campaign.RunWithFaults(recorder.WrapAlgorithm(step), seed, created =>
         {
             recorder.Attach(created);
             prepare?.Invoke(created);

@@ -53,7 +53,7 @@ public sealed class DefectTests
     private static Option<PropertyViolationException> FindViolation(
         Func<NodeState, Input, Transition> step, ulong seed, Action<SimulatedCluster>? prepare)
     {
-        using var cluster = RandomFaults.RunCluster(step, seed, prepare);
+        using var cluster = Campaign.RunWithFaults(step, seed, prepare);
         return cluster.Violation;
     }
 

@@ -155,7 +155,7 @@ public sealed class LeaderLeaseTests
     private static LeaderWork RunWithLeaderWork(ulong seed)
     {
         var work = new LeaderWork();
-        using var cluster = RandomFaults.RunCluster(Raft.Step, seed, prepare: created => work.Attach(created, allowsEarlyElections: false));
+        using var cluster = Campaign.RunWithFaults(Raft.Step, seed, prepare: created => work.Attach(created, allowsEarlyElections: false));
         cluster.Violation.IfSome(violation => throw violation);
         Assert.Empty(work.Overlaps);
         return work;

@@ -8,11 +8,12 @@ public sealed class RandomFaultTests
         var elections = 0UL;
         for (var seed = 1UL; seed <= 200; seed++)
         {
-            using var cluster = RandomFaults.RunCluster(Raft.Step, seed);
+            using var cluster = Campaign.CreateUnreliableCluster(Raft.Step, seed);
+            var injector = Campaign.InjectFaults(cluster);
             cluster.Violation.IfSome(violation => throw violation);
             elections += toSeq(cluster.Nodes).Map(node => cluster.GetState(node).CurrentTerm.Value).Max();
 
-            RandomFaults.Stop(cluster);
+            injector.StopFaults();
             Assert.True(cluster.TryRunUntil(HaveAllNodesSameLeader, TimeSpan.FromSeconds(5)), $"no leader after the faults, seed {seed}");
         }
 

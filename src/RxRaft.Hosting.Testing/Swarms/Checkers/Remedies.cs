@@ -32,7 +32,7 @@ internal sealed class Remedies(SwarmRun run)
         if (alarm == AlarmKind.LowDiskSpace && node == run.Site.Leader) run.Operator.TransferLeadership();
 
         // Most advice is to remove the cause: free some space, repair the network, correct the clock. Bad disks are already replaced.
-        run.Schedule.EndAll(incident => incident.Fault.Alarms.Contains(alarm));
+        run.Site.EndAll(incident => incident.Fault.Alarms.Contains(alarm));
         switch (alarm.Name)
         {
             case nameof(AlarmKind.StateMachineStalled) or nameof(AlarmKind.LeaderWorkStuck):
@@ -42,7 +42,7 @@ internal sealed class Remedies(SwarmRun run)
                 run.Operator.TransferLeadership();
                 break;
             case nameof(AlarmKind.StateDiverged):
-                run.Schedule.EndAll(_ => true);     // the advice is to compare all states, and a node that is paused shows none
+                run.Site.EndAll(_ => true);     // the advice is to compare all states, and a node that is paused shows none
                 break;
             case nameof(AlarmKind.ApplyStopped) or nameof(AlarmKind.UpgradeFailed) when run.Rollout.HasBegun && !hasChangedRelease:
                 ChangeRelease(node, alarm);
@@ -53,7 +53,7 @@ internal sealed class Remedies(SwarmRun run)
     /// <summary>The release is the last suspect, because the application may just have corrected its data.</summary>
     private void ChangeRelease(SwarmProcess node, AlarmKind alarm)
     {
-        run.Schedule.EndAll(_ => true);
+        run.Site.EndAll(_ => true);
         run.Wait(run.Schedule.RemainingAftermath);
         run.Wait(CorrectionTime);
         if (!node.Has(alarm)) return;

@@ -14,36 +14,43 @@ internal static class Disasters
 
     public static void DamageSnapshot(Incident incident)
     {
-        var (run, node) = (incident.Run, ChooseMember(incident));
-        run.Operator.TakeSnapshots();
-        run.Trace.Add($"a bit flips in the snapshot of {node}");
+        // Another node must have the content.
+        var (fleet, node) = (incident.Fleet, incident.ChooseMember());
+        if (fleet.Members.Exists(member => member.Storage.IsSnapshotDamaged)) return;
+
+        incident.Operator.TakeSnapshots();
+        fleet.Trace.Add($"a bit flips in the snapshot of {node}");
         node.Storage.DamageSnapshot();
         if (incident.Random.NextBool(0.5)) node.Kill();
-        else CheckFiles(node);
+        else if (incident.Random.NextBool(0.6)) fleet.CheckFiles(node);
+        incident.OnEnd(() => fleet.CheckFiles(node));       // until then, only a start or a transfer to a follower finds it
     }
 
     public static void DamageLog(Incident incident)
     {
-        var (run, node) = (incident.Run, ChooseMember(incident));
+        var (run, node) = (incident.Run, incident.ChooseMember());
         run.Trace.Add($"a bit flips in the log of {node}");
         node.Storage.DamageLog();
-        CheckFiles(node);
+        run.Site.CheckFiles(node);
         run.Operator.RequireAlarm(node, AlarmKind.LogDamaged);
         run.Operator.RequireUnavailable(node);
         run.Operator.ReplaceDisk(node);
     }
 
-    public static void LoseDisk(Incident incident)
+    public static void LoseDisk(Incident incident, bool restoresImage)
     {
-        var node = ChooseMember(incident);
-        incident.Run.Trace.Add($"{node} loses its disk");
+        if (!incident.Operator.CanReplaceDisk) return;
+
+        var node = incident.ChooseMember();
+        var image = restoresImage ? TakeOutdatedImage(incident, node) : null;
+        incident.Fleet.Trace.Add($"{node} loses its disk");
         node.Crash();
-        incident.Run.Operator.ReplaceDisk(node);
+        incident.Operator.ReplaceDisk(node, image);
     }
 
     public static void Restore(Incident incident)
     {
-        var (run, first, takenAt) = (incident.Run, ChooseMember(incident), incident.Run.Now);
+        var (run, first, takenAt) = (incident.Run, incident.ChooseMember(), incident.Run.Now);
         var backup = TakeBackup(run);
         run.Wait(TimeSpan.FromSeconds(incident.Random.NextBetween(0, 10)));
         run.Trace.Add($"the operator stops all nodes, and restores the backup at {first}");
@@ -52,7 +59,7 @@ internal static class Disasters
 
     public static void Recover(Incident incident)
     {
-        var (run, survivor) = (incident.Run, ChooseMember(incident));
+        var (run, survivor) = (incident.Run, incident.ChooseMember());
         run.Trace.Add($"all nodes but {survivor} lose their disks");
         foreach (var lost in run.Site.Members.Except([survivor])) lost.Crash();
 
@@ -82,13 +89,19 @@ internal static class Disasters
         node.Kill();
     }
 
-    private static void CheckFiles(SwarmProcess node) => _ = node.CallAsync(_ =>
+    /// <summary>Copies the disk of a node, restarts the node, and lets it work on.</summary>
+    /// <returns>Null unless all other nodes have noticed the restart. Only then can they detect that the image is old.</returns>
+    private static StorageBackup? TakeOutdatedImage(Incident incident, SwarmProcess node)
     {
-        node.Storage.CheckFiles();
-        return Task.CompletedTask;
-    });
+        var (cluster, image) = (incident.Cluster, StorageBackup.Blank);
+        incident.Operator.RepairCluster();
+        incident.Operator.Restart(node, () => image = cluster.BackUpStorage(node.Node));
+        incident.Wait(TimeSpan.FromSeconds(0.5));
+        if (image.State.Metadata is not { Info: { StartCount: > 0 } old }) return null;
 
-    private static SwarmProcess ChooseMember(Incident incident) => incident.Choose<SwarmProcess>(incident.Run.Site.Members);
+        var disks = incident.Fleet.Members.Except([node]).Select(other => cluster.GetDurableState(other.Node));
+        return disks.All(disk => disk.Metadata?.Peers.Find(node.Node).Exists(old.IsSupersededBy) is true) ? image : null;
+    }
 
     /// <summary>Writes the real format of the file, and reads it back.</summary>
     private static StorageBackup TakeBackup(SwarmRun run)

@@ -62,6 +62,9 @@ public sealed record Fault
 
     internal bool NeedsSpareNode { get; init; }
 
+    /// <summary>A plan that has one of these leaves this fault out.</summary>
+    internal IReadOnlyList<Fault> Conflicts { get; init; } = [];
+
     internal Func<SwarmDefinition, bool> IsPossible { get; init; } = _ => true;
 
     /// <summary>Compares the names, so a fault with another <see cref="Weight"/> is still the same one.</summary>

@@ -28,7 +28,7 @@ internal sealed class FaultSchedule(SwarmRun run, List<PlannedFault> plan)
 
     private Site Site => run.Site;
 
-    private List<Incident> Active => Site.Incidents.FindAll(incident => incident.IsActive);
+    private List<Incident> Active => Site.ActiveIncidents;
 
     /// <summary>Advances the time until all faults have begun, and only those that last are left.</summary>
     public void Play()
@@ -45,7 +45,7 @@ internal sealed class FaultSchedule(SwarmRun run, List<PlannedFault> plan)
         run.WaitUntil(() => HasCome(MinLength) && faults.Count == 0, NoLimit);
         targeted.Stop();
         WaitForShortOnes();
-        EndAll(incident => incident.Fault == Faults.TargetedAtRaft);
+        Site.EndAll(incident => incident.Fault == Faults.TargetedAtRaft);
         PlayExtras(FaultPhase.Last);
     }
 
@@ -100,11 +100,7 @@ internal sealed class FaultSchedule(SwarmRun run, List<PlannedFault> plan)
 
     public void Tick()
     {
-        foreach (var incident in Active)
-        {
-            if (run.Now >= incident.StartedAt + incident.Duration && !incident.IsProlonged()) incident.End();
-            else incident.OnTick?.Invoke();
-        }
+        Site.UpdateIncidents();
         while (!IsSuspended && faults.TryPeek(out var next) && HasCome(next.At)) Begin(faults.Dequeue());
         targeted.Tick();
     }
@@ -128,10 +124,8 @@ internal sealed class FaultSchedule(SwarmRun run, List<PlannedFault> plan)
     public void RepairCluster()
     {
         IsSuspended = true;
-        EndAll(incident => incident.Target is { IsNode: true } || incident.Duration is not null);
+        Site.EndAll(incident => incident.Target is { IsNode: true } || incident.Duration is not null);
     }
-
-    public void EndAll(Predicate<Incident> match) => Active.FindAll(match).ForEach(incident => incident.End());
 
     private bool HasCome(TimeSpan time) => run.Now >= start + time;
 

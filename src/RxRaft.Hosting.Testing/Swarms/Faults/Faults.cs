@@ -49,7 +49,7 @@ public static class Faults
         Alarms = Unreachable,
     };
 
-    /// <summary>The machine of a node is suspended for 3 s, which also delays its timers.</summary>
+    /// <summary>The machine of a node is suspended for up to 3 s, which also delays its timers.</summary>
     public static Fault Suspend { get; } =
         new("suspend", MachineFaults.Suspend) { Targets = process => process is { IsNode: true, IsRunning: true, IsPaused: false } };
 
@@ -145,7 +145,7 @@ public static class Faults
         new("burst of requests", MachineFaults.SendBurst) { IsPossible = swarm => swarm.Requests is not [] };
 
     /// <summary>The operator transfers the leadership, mostly to a node that has led before or has had a fault.</summary>
-    public static Fault LeadershipTransfer { get; } = new("leadership transfer", incident => incident.Run.Operator.Transfer(incident))
+    public static Fault LeadershipTransfer { get; } = new("leadership transfer", incident => incident.Operator.Transfer(incident))
     {
         IsProcedure = true,
         IsPossible = HasThreeNodes,
@@ -181,15 +181,17 @@ public static class Faults
         new("full restart", incident => incident.Run.Operator.RestartAll()) { IsProcedure = true };
 
     /// <summary>The operator adds a new voter, and removes an old one. Either may be down at first, or be a learner for a while.</summary>
+    /// <remarks>For a workload it requests random changes, often of several voters, and does not wait for them.</remarks>
     public static Fault MemberChange { get; } =
-        new("change of members", incident => incident.Run.Operator.ExchangeMember(incident)) { IsProcedure = true, NeedsSpareNode = true };
+        new("change of members", incident => incident.Operator.ChangeMembers(incident)) { IsProcedure = true, NeedsSpareNode = true };
 
     /// <summary>A node starts with an empty disk, and the operator replaces it.</summary>
-    public static Fault LostDisk { get; } = new("lost disk", Disasters.LoseDisk) { IsProcedure = true, IsPossible = HasThreeNodes };
+    public static Fault LostDisk { get; } =
+        new("lost disk", incident => Disasters.LoseDisk(incident, restoresImage: false)) { IsProcedure = true, IsPossible = HasThreeNodes };
 
     /// <summary>The operator deploys the next release with a held feature level, and then finishes the upgrade.</summary>
     /// <remarks>An <c>UpgradeState</c> that throws fails the run, unless the fault lists <see cref="AlarmKind.UpgradeFailed"/>.</remarks>
-    public static Fault Upgrade { get; } = new("upgrade", incident => incident.Run.Rollout.Upgrade(incident)) { IsProcedure = true };
+    public static Fault Upgrade { get; } = new("upgrade", incident => incident.Operator.Upgrade(incident)) { IsProcedure = true };
 
     /// <summary>The operator deploys the next release with a held feature level and rolls it back. Often an upgrade follows.</summary>
     public static Fault Rollback { get; } =
@@ -208,26 +210,37 @@ public static class Faults
     /// <summary>The operator restores a backup as a clone beside the cluster. See <see cref="Swarm.AlwaysInClone"/>.</summary>
     public static Fault Clone { get; } = new("clone", Disasters.Clone) { IsProcedure = true };
 
-    /// <summary>The leader refuses connections, because it was killed or is behind a faulty proxy. Only for a workload.</summary>
-    public static Fault RefusedConnections { get; } = CreateForWorkloads("refused connections");
+    /// <summary>For up to 3 s, a faulty proxy in front of the leader refuses the connections of some or all other nodes.</summary>
+    public static Fault RefusedConnections { get; } =
+        new("refused connections", MachineFaults.RefuseConnections) { IsPossible = HasThreeNodes };
 
-    /// <summary>The links of a node deliver nothing for up to 1.5 s, but are reported as busy. Only for a workload.</summary>
-    public static Fault BusyLinks { get; } = CreateForWorkloads("busy links");
+    /// <summary>The links of a node deliver nothing for up to 3 s, but are reported as busy.</summary>
+    public static Fault BusyLinks { get; } =
+        new("busy links", MachineFaults.OccupyLinks) { Targets = process => process.IsNode, IsPossible = HasThreeNodes };
 
-    /// <summary>Nodes are restarted with other timeouts, some at a time. Only for a workload.</summary>
-    public static Fault TimeoutChange { get; } = CreateForWorkloads("timeout change");
+    /// <summary>The operator restarts the nodes with other timeouts.</summary>
+    /// <remarks>With hosts they are shorter than before. An application that sets its own timeouts keeps them.</remarks>
+    public static Fault TimeoutChange { get; } = new("timeout change", DeploymentFaults.ChangeTimeouts) { IsProcedure = true };
 
     /// <summary>New members, and some others, are restarted with a list of all nodes. Only for a workload.</summary>
-    public static Fault ScaleUp { get; } = CreateForWorkloads("scale-up");
+    /// <remarks>The danger is that the new nodes are a majority of that list. A swarm with hosts has one spare node at most.</remarks>
+    public static Fault ScaleUp { get; } = new("scale-up", DeploymentFaults.ScaleUp) { IsProcedure = true, NeedsWorkload = true };
 
-    /// <summary>Members, often a majority, start on blank disks, and later get their own back. Only for a workload.</summary>
-    public static Fault DetachedDisks { get; } = CreateForWorkloads("detached disks");
+    /// <summary>Members, often a majority, start on blank disks, and later get their own back.</summary>
+    public static Fault DetachedDisks { get; } =
+        new("detached disks", DeploymentFaults.DetachDisks) { IsProcedure = true, IsPossible = HasThreeNodes };
 
-    /// <summary>A <see cref="LostDisk"/> is replaced by an old image of itself. Only for a workload.</summary>
-    public static Fault OutdatedDisk { get; } = CreateForWorkloads("outdated disk");
+    /// <summary>A <see cref="LostDisk"/> is replaced by an old image of itself, which the other nodes must reject.</summary>
+    public static Fault OutdatedDisk { get; } = new("outdated disk", incident => Disasters.LoseDisk(incident, restoresImage: true))
+    {
+        IsProcedure = true,
+        IsPossible = HasThreeNodes,
+    };
 
-    /// <summary>Nodes are restarted with a later version of RxRaft, some at a time. Only for a workload.</summary>
-    public static Fault LibraryUpgrade { get; } = CreateForWorkloads("library upgrade");
+    /// <summary>The operator restarts the nodes with an imitation of a later version of RxRaft.</summary>
+    /// <remarks>Not in a run with a <see cref="Restore"/> or a <see cref="Clone"/>: this version cannot read its backups.</remarks>
+    public static Fault LibraryUpgrade { get; } =
+        new("library upgrade", DeploymentFaults.UpgradeLibrary) { IsProcedure = true, Conflicts = [Restore, Clone] };
 
     /// <summary>The faults of a new swarm: those that lose no data, and need no second release.</summary>
     public static IReadOnlyList<Fault> Default { get; } =
@@ -242,18 +255,16 @@ public static class Faults
     public static IReadOnlyList<Fault> All { get; } =
     [
         .. Default, Burst, RevokedLease, Upgrade, Rollback, Restore, Recovery, Clone,
+        RefusedConnections, BusyLinks, TimeoutChange, DetachedDisks, OutdatedDisk, LibraryUpgrade,
     ];
 
     /// <summary>The faults of <see cref="Swarm.WithWorkload"/>. There they last for moments, and their weights do not count.</summary>
     public static IReadOnlyList<Fault> OfWorkloads { get; } =
     [
-        Isolation, OneWayCut, Crash, CrashWithinStep, Pause, Upgrade, Stop, Suspend, FullDisk, SlowDisk, DamagedSnapshot,
+        Isolation, OneWayCut, Crash, Kill, CrashWithinStep, Pause, Upgrade, Stop, Suspend, LowDisk, FullDisk, SlowDisk, DamagedSnapshot,
         StalledApply, MemberChange, LeadershipTransfer, LostDisk, RefusedConnections, BusyLinks, TimeoutChange,
         ScaleUp, DetachedDisks, OutdatedDisk, LibraryUpgrade,
     ];
-
-    /// <remarks>The <see cref="FaultInjector"/> has its action.</remarks>
-    private static Fault CreateForWorkloads(string name) => new(name, _ => { }) { NeedsWorkload = true };
 
     private static bool HasThreeNodes(SwarmDefinition swarm) => swarm.Nodes!.Count >= 3;
 }

@@ -3,12 +3,13 @@ namespace RxRaft.Testing;
 /// <summary>One occurrence of a <see cref="Testing.Fault"/>.</summary>
 public sealed class Incident
 {
+    private readonly IFaultRun run;
     private Action? repair;
 
-    internal Incident(SwarmRun run, PlannedFault plan, SwarmProcess? target, SeededRandom random)
+    internal Incident(IFaultRun run, PlannedFault plan, SwarmProcess? target, SeededRandom random)
     {
-        (Run, Plan, Target, Random) = (run, plan, target, random);
-        StartedAt = run.Now;
+        (this.run, Plan, Target, Random) = (run, plan, target, random);
+        StartedAt = Cluster.Now;
         Duration = plan.Duration;
     }
 
@@ -35,7 +36,12 @@ public sealed class Incident
     /// <summary>What the trace says in addition to its name and process. Set it at the beginning. By default empty.</summary>
     public string Detail { get; set; } = "";
 
-    internal SwarmRun Run { get; }
+    internal Fleet Fleet => run.Fleet;
+
+    internal IOperator Operator => run.Operator;
+
+    /// <summary>For the faults that need hosts, which are those outside <see cref="Faults.OfWorkloads"/>.</summary>
+    internal SwarmRun Run => (SwarmRun)run;
 
     internal PlannedFault Plan { get; }
 
@@ -46,6 +52,9 @@ public sealed class Incident
 
     /// <summary>Null if it lasts until it is healed.</summary>
     internal TimeSpan? Duration { get; set; }
+
+    /// <summary>The limit of its <see cref="Duration"/>. By default longer than any run, because an incident may be prolonged.</summary>
+    internal TimeSpan MaxDuration { get; init; } = TimeSpan.FromDays(30);
 
     /// <summary>Whether the cluster can take one failure less than it promises, so that an operator must learn of it.</summary>
     internal bool MustBeReported { get; set; }
@@ -61,7 +70,7 @@ public sealed class Incident
 
     internal Action? OnTick { get; set; }
 
-    internal SimulatedCluster Cluster => Run.Site.Cluster;
+    internal SimulatedCluster Cluster => Fleet.Cluster;
 
     /// <summary>Adds an action that undoes the fault. It is not called if the run ends first.</summary>
     public void OnEnd(Action repair)
@@ -77,12 +86,17 @@ public sealed class Incident
 
     internal T Choose<T>(params IReadOnlyList<T> choices) => choices[Random.NextInt(choices.Count)];
 
+    /// <summary>Returns the node that the run has chosen, or else a random one.</summary>
+    internal SwarmProcess ChooseMember() => Target ?? Choose<SwarmProcess>(Fleet.Members);
+
+    internal void Wait(TimeSpan duration) => run.Wait(duration);
+
     internal void End()
     {
         if (!IsActive) return;
 
-        EndedAt = Run.Now;
-        Run.Trace.Add($"end of {this}");
+        EndedAt = Cluster.Now;
+        Fleet.Trace.Add($"end of {this}");
         repair?.Invoke();
     }
 }

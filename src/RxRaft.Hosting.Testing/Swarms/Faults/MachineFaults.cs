@@ -5,7 +5,7 @@ namespace RxRaft.Testing;
 /// <summary>Begins the faults of machines that <see cref="Faults"/> describes.</summary>
 internal static class MachineFaults
 {
-    private static readonly TimeSpan ForEver = TimeSpan.FromDays(30);
+    private static readonly TimeSpan ShortTime = TimeSpan.FromSeconds(3), BusyReportInterval = TimeSpan.FromMilliseconds(50);
 
     public static bool HasStateMachine(SwarmProcess process) => process.RunningNode is { } node && node.GetType() != typeof(RaftNode);
 
@@ -13,18 +13,18 @@ internal static class MachineFaults
 
     public static void Kill(Incident incident) => KeepDown(incident, incident.Process).Kill();
 
-    public static void Stop(Incident incident) => KeepDown(incident, incident.Process).Stop();
+    public static void Stop(Incident incident) => incident.Fleet.ShutDown(KeepDown(incident, incident.Process));
 
     public static void CrashAllNodes(Incident incident)
     {
-        foreach (var node in incident.Run.Site.Members) KeepDown(incident, node).Crash();
+        foreach (var node in incident.Fleet.Members) KeepDown(incident, node).Crash();
     }
 
     public static void CrashWithinStep(Incident incident)
     {
-        var effect = incident.Cluster.EffectCount + 1 + incident.Random.NextInt(100);
+        var effect = incident.Cluster.EffectCount + 1 + incident.Random.NextInt(incident.Fleet.Sizes.MaxEffectsBeforeCrash);
         incident.Cluster.CrashAt(new(effect, incident.Choose(Enum.GetValues<CrashMoment>())));
-        incident.Duration = TimeSpan.FromSeconds(3);
+        incident.Duration = Durations.Min(ShortTime, incident.MaxDuration);
         incident.OnEnd(() => incident.Cluster.CrashAt(default));
     }
 
@@ -45,7 +45,7 @@ internal static class MachineFaults
 
         void Strike(NodeId id, string work)
         {
-            if (!incident.IsActive || incident.Run.Site.Members.Find(member => member.Node == id) is not { } node) return;
+            if (!incident.IsActive || incident.Fleet.Members.Find(member => member.Node == id) is not { } node) return;
 
             incident.Run.Trace.Add($"{node} is targeted during {work}");
             var duration = TimeSpan.FromSeconds(incident.Random.NextBetween(2, 6));
@@ -56,7 +56,7 @@ internal static class MachineFaults
     public static void InterruptLeader(Incident incident)
     {
         incident.Duration = TimeSpan.Zero;
-        if (incident.Run.Site.Leader is not { } leader) return;
+        if (incident.Fleet.Leader is not { } leader) return;
 
         incident.Duration = 1.2 * incident.Cluster.GetState(leader.Node).Options.MinElectionTimeout;
         leader.ResetConnections();
@@ -75,14 +75,17 @@ internal static class MachineFaults
 
     public static void Pause(Incident incident)
     {
-        incident.Process.Pause(ForEver);
-        incident.OnEnd(() => incident.Process.Pause(TimeSpan.Zero));
+        incident.Process.Pause(incident.MaxDuration);
+        incident.OnEnd(() =>
+        {
+            if (incident.Process.IsPaused) incident.Process.Pause(TimeSpan.Zero);
+        });
         EndWithProcess(incident);
     }
 
     public static void Suspend(Incident incident)
     {
-        incident.Duration = TimeSpan.FromSeconds(3);
+        incident.Duration = Durations.Min(ShortTime, incident.MaxDuration);
         incident.Cluster.Suspend(incident.Process.Node, incident.Duration.Value);
     }
 
@@ -120,8 +123,8 @@ internal static class MachineFaults
     public static void CutOneWay(Incident incident)
     {
         var (node, isOutward) = (incident.Process.Node, incident.Random.NextBool(0.5));
-        var others = incident.Run.Site.Members.FindAll(other => other != incident.Process);
-        if (incident.Random.NextBool(0.5))
+        var others = incident.Fleet.Members.FindAll(other => other != incident.Process);
+        if (others is not [] && incident.Random.NextBool(0.5))
         {
             // If one end leads, it keeps its quorum, and Raft gives the other end no way around the cut.
             incident.Bystander = incident.Choose<SwarmProcess>(others);
@@ -130,6 +133,38 @@ internal static class MachineFaults
         incident.Detail = $"nothing {(isOutward ? "reaches" : "comes from")} {string.Join(", ", others)}";
         var ends = incident.Bystander is { } single ? [single.Node] : incident.Cluster.Nodes.Except([node]);
         Cut(incident, [.. ends.Select(other => isOutward ? (node, other) : (other, node))]);
+    }
+
+    /// <summary>A proxy in front of the leader refuses some or all of the other nodes.</summary>
+    public static void RefuseConnections(Incident incident)
+    {
+        incident.Duration = Durations.Min(ShortTime, incident.MaxDuration);
+        if (incident.Cluster.Leader.Case is not NodeId leader) return;
+
+        var (random, share) = (incident.Random, incident.Choose(0.6, 1));
+        var refused = incident.Cluster.Nodes.Where(node => node != leader && random.NextBool(share)).ToList();
+        incident.Detail = $"{leader} refuses {TextFormat.Nodes(NodeSet.From(refused))}";
+        Cut(incident, [.. refused.SelectMany(node => new[] { (node, leader), (leader, node) }).Where(_ => random.NextBool(0.9))]);
+        foreach (var node in refused) incident.Cluster.Network.RefuseConnection(node, leader);
+    }
+
+    /// <summary>Worse than a slow link, which delivers its messages in the end. So the reports must not count for any lease.</summary>
+    public static void OccupyLinks(Incident incident)
+    {
+        var (cluster, sender) = (incident.Cluster, incident.Process.Node);
+        var receivers = cluster.Nodes.Where(node => node != sender && cluster.Network.IsLinkUp(sender, node)).ToList()
+            .FindAll(_ => incident.Random.NextBool(0.8));
+        var reported = receivers.FindAll(_ => incident.Random.NextBool(0.8));
+        var nextReport = TimeSpan.Zero;
+        incident.Duration = Durations.Min(ShortTime, incident.MaxDuration);
+        Cut(incident, receivers.ConvertAll(receiver => (sender, receiver)));
+        Maintain(incident, () =>
+        {
+            if (cluster.Now < nextReport) return;
+
+            nextReport = cluster.Now + BusyReportInterval;
+            foreach (var receiver in reported) cluster.Network.ReportBusyLink(sender, receiver);
+        });
     }
 
     public static void LoseMessages(Incident incident)
@@ -164,11 +199,11 @@ internal static class MachineFaults
     public static void FillDisk(Incident incident, DiskSpace space) => Fill(incident, [incident.Process], space);
 
     public static void FillAllDisks(Incident incident) =>
-        Fill(incident, incident.Run.Site.Members, incident.Choose(DiskSpace.Low, DiskSpace.Exhausted));
+        Fill(incident, incident.Fleet.Members, incident.Choose(DiskSpace.Low, DiskSpace.Exhausted));
 
     public static void SlowDownDisk(Incident incident)
     {
-        var latency = TimeSpan.FromSeconds(incident.Choose(0.1, 1.2, 25));
+        var latency = incident.Choose(incident.Fleet.Sizes.WriteLatencies);
         incident.Detail = $"{RunTrace.Format(latency)} for each write";
         incident.Cluster.SlowDownStorage(incident.Process.Node, latency);
         incident.OnEnd(() => incident.Cluster.SlowDownStorage(incident.Process.Node, TimeSpan.Zero));
@@ -177,7 +212,7 @@ internal static class MachineFaults
 
     public static void StallApply(Incident incident)
     {
-        incident.Cluster.FreezeStateMachine(incident.Process.Node, ForEver);
+        incident.Cluster.FreezeStateMachine(incident.Process.Node, incident.MaxDuration);
         incident.OnEnd(() =>
         {
             if (incident.Process.IsRunning) incident.Cluster.FreezeStateMachine(incident.Process.Node, TimeSpan.Zero);
@@ -261,6 +296,6 @@ internal static class MachineFaults
     private static void Maintain(Incident incident, Action apply)
     {
         apply();
-        incident.OnTick = apply;
+        incident.OnTick += apply;
     }
 }

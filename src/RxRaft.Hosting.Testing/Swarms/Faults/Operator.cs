@@ -1,12 +1,13 @@
 using Microsoft.Extensions.DependencyInjection;
 using RxRaft.Coordination;
 using RxRaft.Hosting;
+using RxRaft.Protocol;
 
 namespace RxRaft.Testing;
 
 /// <summary>Follows the procedures of the operations pages. Each method advances the time until it is done.</summary>
 /// <remarks>Faults continue meanwhile. If they block a step for long, the operator repairs them first. The step must then work.</remarks>
-internal sealed class Operator(SwarmRun run)
+internal sealed class Operator(SwarmRun run) : IOperator
 {
     private const string Rule = "the operator's procedures succeed";
 
@@ -19,7 +20,16 @@ internal sealed class Operator(SwarmRun run)
     private string lastProblem = "";
     private int attempts;
 
+    /// <remarks>It finishes each procedure before the next, so all disks are in order.</remarks>
+    public bool CanReplaceDisk => true;
+
     private Site Site => run.Site;
+
+    public void Upgrade(Incident incident) => run.Rollout.Upgrade(incident);
+
+    public void RepairCluster() => run.Schedule.RepairCluster();
+
+    public void OverlookMistake() => run.Wait(Patience);
 
     public void TransferLeadership() => TryAtAnyNode(operations => operations.TransferLeadershipAsync());
 
@@ -86,6 +96,8 @@ internal sealed class Operator(SwarmRun run)
             Require("finish the upgrade", operations => operations.FinishUpgradeAsync());
             RequireStatus("see the end of the upgrade", status => status.UpgradeDescription is null && !Rollout.HasLowerLevel(status));
         }
+        if (Site.Members[0].HasNextLibrary && !run.Rollout.HasBegun && !Site.HasFeatureLevelLimit)
+            RequireStatus("see the library level rise", status => status.LibraryLevel > ClusterMetadata.MaxLibraryLevel);
         if (!faults.Contains(Faults.MemberChange) || Site.Members.Count < 3) return;
 
         var voter = Site.Members[0];
@@ -99,6 +111,17 @@ internal sealed class Operator(SwarmRun run)
         WhileStopped([process], change ?? (() => { }));
         run.WaitUntil(() => process.IsServing, Patience);
         run.Wait(RetryDelay);
+    }
+
+    public void Roll(List<SwarmProcess> processes, Action<SwarmProcess> change)
+    {
+        foreach (var spare in processes.Where(process => !process.IsDeployed)) change(spare);
+        foreach (var process in processes.Where(process => process.IsDeployed))
+        {
+            // If the check fails even on repaired machines, the cluster is broken, and the rollout may be its cure.
+            if (process.IsNode) WaitUntilCanStop(process);
+            Restart(process, () => change(process));
+        }
     }
 
     public void RestartAll() => WhileStopped(Site.Deployed, () => run.Wait(TimeSpan.FromSeconds(5)));
@@ -116,7 +139,7 @@ internal sealed class Operator(SwarmRun run)
     }
 
     /// <summary>As in members.md: the new node starts with <c>Join</c>, and the old one stops after its removal.</summary>
-    public void ExchangeMember(Incident incident)
+    public void ChangeMembers(Incident incident)
     {
         var old = incident.Choose<SwarmProcess>(Site.Members);
         var spare = Site.Processes.Single(process => !process.IsDeployed);
@@ -135,7 +158,7 @@ internal sealed class Operator(SwarmRun run)
         Require($"remove {old}", operations => operations.RemoveMemberAsync(old.Node));
         old.IsDeployed = false;
         WhileStopped([old], () => Site.Cluster.WipeStorage(old.Node));
-        run.Schedule.EndAll(fault => fault.Affects(old));
+        Site.EndAll(fault => fault.Affects(old));
 
         // The guide lets the old node stay in Peers for a while.
         if (incident.Random.NextBool(0.5)) UpdatePeers();
@@ -148,13 +171,17 @@ internal sealed class Operator(SwarmRun run)
         foreach (var member in Site.Members) Site.Cluster.SetListedMembers(member.Node, peers);
     }
 
-    /// <summary>As <c>rxraft replace</c> does it.</summary>
-    public void ReplaceDisk(SwarmProcess node)
+    /// <summary>As <c>rxraft replace</c> does it. An old image must be rejected, and the remedy is the empty disk.</summary>
+    public void ReplaceDisk(SwarmProcess node, StorageBackup? image = null)
     {
         UpdatePeers();
-        Restart(node, () => Site.Cluster.RestoreStorage(node.Node, StorageBackup.Blank));
-        RequireAlarm(node, AlarmKind.IdentityRejected);
-        RequireUnavailable(node);
+        foreach (var disk in new[] { image, StorageBackup.Blank }.OfType<StorageBackup>())
+        {
+            if (ReferenceEquals(disk, image)) run.Trace.Add($"{node} starts on an old image of its disk");
+            Restart(node, () => Site.Cluster.RestoreStorage(node.Node, disk));
+            RequireAlarm(node, AlarmKind.IdentityRejected);
+            RequireUnavailable(node);
+        }
         Require($"remove {node}", operations => operations.RemoveMemberAsync(node.Node));
         Require($"add {node}", operations => operations.AddMemberAsync(node.Node));
     }
@@ -232,7 +259,7 @@ internal sealed class Operator(SwarmRun run)
     {
         if (Repeat(attempt, Patience)) return true;
 
-        run.Schedule.RepairCluster();
+        RepairCluster();
         return Repeat(attempt, limitAfterRepair);
     }
 
@@ -253,7 +280,7 @@ internal sealed class Operator(SwarmRun run)
         var answer = node.CallAsync(services => request(services.GetRequiredService<RaftOperations>()));
 
         // A request that the operator has given up on could take effect during a later step.
-        if (!run.WaitUntil(HasEnded, Patience)) run.Schedule.RepairCluster();
+        if (!run.WaitUntil(HasEnded, Patience)) RepairCluster();
         if (!run.WaitUntil(HasEnded, AnswerLimit)) Fail("get an answer");
         if (answer.Exception?.InnerException is { } failure) lastProblem = failure.Message;
         return answer.IsCompletedSuccessfully;

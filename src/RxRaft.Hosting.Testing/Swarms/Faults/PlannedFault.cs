@@ -44,11 +44,14 @@ internal sealed record PlannedFault(Fault Fault, TimeSpan At, TimeSpan? Duration
         var repeatable = definition.Faults.FindAll(fault => fault.IsPossible(definition) && !fault.IsProcedure);
         var targeted = repeatable.FindAll(fault => fault.TargetedWeight > 0);
         var kindCount = 1 + CreateRandom(seed, "").NextInt(MaxKinds);
-        return [.. definition.Faults
+        var kinds = definition.Faults
             .Where(fault => fault.IsPossible(definition))
             .Select(fault => (Fault: fault, Random: CreateRandom(seed, fault.Name)))
             .OrderBy(kind => kind.Random.NextBetween(0, 1) / kind.Fault.Weight)
             .Take(kindCount)
+            .ToList();
+        return [.. kinds
+            .Where(kind => !kinds.Exists(other => kind.Fault.Conflicts.Contains(other.Fault)))
             .SelectMany(kind => ChooseTimes(kind.Fault, kind.Random.Fork()))
             .OrderBy(planned => planned.At)
             .Concat(ChooseExtras(seed, definition))
@@ -57,6 +60,10 @@ internal sealed record PlannedFault(Fault Fault, TimeSpan At, TimeSpan? Duration
             .Concat(swarm.IsLong ? ChooseRepeated(CreateRandom(seed, "long"), repeatable) : [])
             .Select((planned, number) => planned with { Number = number })];
     }
+
+    /// <summary>Draws an item with a chance in proportion to its weight (Efraimidis and Spirakis, 2006).</summary>
+    public static T Draw<T>(SeededRandom random, List<T> items, Func<T, double> getWeight) =>
+        items.MaxBy(item => Math.Log(random.NextBetween(0, 1)) / getWeight(item))!;
 
     private static IEnumerable<PlannedFault> ChooseExtras(ulong seed, SwarmDefinition definition) =>
         from extra in Extras
@@ -112,10 +119,6 @@ internal sealed record PlannedFault(Fault Fault, TimeSpan At, TimeSpan? Duration
 
         TimeSpan DrawMinutes(double min, double max) => TimeSpan.FromMinutes(random.NextBetween(min, max));
     }
-
-    /// <summary>Draws a fault with a chance in proportion to its weight (Efraimidis and Spirakis, 2006).</summary>
-    private static Fault Draw(SeededRandom random, List<Fault> faults, Func<Fault, double> getWeight) =>
-        faults.MaxBy(fault => Math.Log(random.NextBetween(0, 1)) / getWeight(fault))!;
 
     private static SeededRandom CreateRandom(ulong seed, string name) =>
         new(name.Aggregate(Randomness.Mix(~seed), (hash, letter) => Randomness.Mix(hash ^ letter)));

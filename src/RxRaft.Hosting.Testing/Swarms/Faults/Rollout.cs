@@ -25,7 +25,7 @@ internal sealed class Rollout(SwarmRun run)
         (status.FeatureLevel > 0 && status.FeatureLevel < status.Node.MaxFeatureLevel)
         || status.Node.Parts.Any(part => part.FeatureLevel > 0 && part.FeatureLevel < part.MaxFeatureLevel);
 
-    public void RestartEach() => Roll(Site.Deployed, _ => { });
+    public void RestartEach() => run.Operator.Roll(Site.Deployed, _ => { });
 
     public void Upgrade(Incident incident)
     {
@@ -36,7 +36,7 @@ internal sealed class Rollout(SwarmRun run)
         if (incident.Random.NextBool(0.4))
         {
             run.Trace.Add("the operator restarts the nodes without the limit of the feature level");
-            Roll(Site.Members, node => node.FeatureLevelLimit = null);
+            run.Operator.Roll(Site.Members, node => node.FeatureLevelLimit = null);
             run.Operator.RequireStatus(
                 "see the levels rise", status => !HasLowerLevel(status) || Site.HasFeatureLevelLimit, unless: FailsAsExpected);
         }
@@ -70,21 +70,11 @@ internal sealed class Rollout(SwarmRun run)
     {
         HasBegun = true;
         run.Trace.Add($"the operator deploys the {(isNext ? "next" : "first")} release{(limit is null ? "" : ", and holds the levels")}");
-        Roll([.. Site.Deployed.OrderBy(process => process.IsNode != isNext)], process =>
+        run.Operator.Roll([.. Site.Deployed.OrderBy(process => process.IsNode != isNext)], process =>
         {
             process.HasNextRelease = isNext;
             process.FeatureLevelLimit = limit;
         });
         run.Wait(BakeTime);
-    }
-
-    private void Roll(List<SwarmProcess> processes, Action<SwarmProcess> change)
-    {
-        foreach (var process in processes)
-        {
-            // If the check fails even on repaired machines, the cluster is broken, and the rollout may be its cure.
-            if (process.IsNode) run.Operator.WaitUntilCanStop(process);
-            run.Operator.Restart(process, () => change(process));
-        }
     }
 }

@@ -14,6 +14,8 @@ internal sealed class FaultSet(IEnumerable<Fault> faults)
     /// <summary>In the order of the catalogue.</summary>
     public IReadOnlyList<string> Names => [.. Faults.OfWorkloads.Where(Has).Select(fault => fault.Name)];
 
+    public bool LosesDisks => HasAny(Faults.LostDisk, Faults.OutdatedDisk);
+
     public bool Has(Fault fault) => faults.Contains(fault);
 
     public bool HasAny(params IEnumerable<Fault> some) => faults.Overlaps(some);

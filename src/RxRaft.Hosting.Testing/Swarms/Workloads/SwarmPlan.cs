@@ -38,7 +38,7 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultSet Kinds
 
     /// <summary>The longest time in which the cluster must recover after the last fault.</summary>
     public TimeSpan RecoveryTimeout => TimeSpan.FromSeconds(3)
-        + 10 * Options.Protocol.MaxElectionTimeout * (Kinds.Has(Faults.TimeoutChange) ? DeploymentFaults.MaxTimeoutFactor : 1);
+        + 10 * Options.Protocol.MaxElectionTimeout * (Kinds.Has(Faults.TimeoutChange) ? BareNodes.MaxTimeoutFactor : 1);
 
     /// <summary>Creates the plan of a seed. It is the same in every process.</summary>
     /// <remarks>The order of the random choices determines the plans of all seeds: a change gives other plans.</remarks>
@@ -160,13 +160,14 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultSet Kinds
     private static FaultSet AddMachineFaults(FaultSet kinds, ulong seed)
     {
         var random = new SeededRandom(seed ^ 0x51EE9);
-        return kinds
+        var chosen = kinds
             .With(Faults.Suspend, random.NextBool(0.25))
             .With(Faults.FullDisk, random.NextBool(0.25))
             .With(Faults.StalledApply, random.NextBool(0.15))
             .With(Faults.RefusedConnections, random.NextBool(0.35))
             .With(Faults.BusyLinks, new SeededRandom(seed ^ 0xB5711).NextBool(0.15))
             .With(Faults.SlowDisk, random.NextBool(0.15));
+        return chosen.With(Faults.LowDisk, chosen.Has(Faults.FullDisk)).With(Faults.Kill, chosen.Has(Faults.RefusedConnections));
     }
 
     private static NetworkFaults ChooseNetworkFaults(SeededRandom random)
@@ -214,7 +215,7 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultSet Kinds
             : Options.Protocol.StateCheckInterval;
 
         // With a check at every heartbeat, followers would always be one commit behind, and the final agreement would never come.
-        if (Kinds.Has(Faults.TimeoutChange) && interval <= Options.Protocol.HeartbeatInterval * DeploymentFaults.MaxTimeoutFactor)
+        if (Kinds.Has(Faults.TimeoutChange) && interval <= Options.Protocol.HeartbeatInterval * BareNodes.MaxTimeoutFactor)
             interval *= 2;
         return this with
         {

@@ -2,7 +2,6 @@ using System.IO;
 using System.Reactive.Concurrency;
 using LanguageExt;
 using RxRaft.Protocol;
-using static LanguageExt.Prelude;
 
 namespace RxRaft.Testing;
 
@@ -61,11 +60,10 @@ internal sealed record WorkloadSwarm<TState, TCommand, TResult>(WorkloadDefiniti
         var feedCheck = new FeedCheck<TState, TCommand, TResult>(cluster, commandCheck, new SeededRandom(seed ^ 0xFEED).Fork());
         onCreated?.Invoke(cluster.Cluster);
         var random = new SeededRandom(seed).Fork();
+        var mayLoseMembers = plan.Kinds.Has(Faults.MemberChange) || plan.Kinds.LosesDisks;
         var faultInjector = new FaultInjector(cluster.Cluster, random, plan.Kinds)
         {
-            Upgrade = plan.Kinds.Has(Faults.Upgrade)
-                ? new FeatureUpgrade(cluster.Cluster, versions, plan.Kinds.HasAny(Faults.MemberChange, Faults.LostDisk), random)
-                : None,
+            Upgrade = plan.Kinds.Has(Faults.Upgrade) ? new FeatureUpgrade(cluster.Cluster, versions, mayLoseMembers, random) : null,
         };
         var workload = new Workload<TState, TCommand, TResult>(cluster, Definition, random)
         {
@@ -171,15 +169,15 @@ internal sealed record WorkloadSwarm<TState, TCommand, TResult>(WorkloadDefiniti
             faultInjector.RecoverLostStorage(plan.RecoveryTimeout);
             if (plan.SerializerLossProbability == 0)        // otherwise any number of dry runs and snapshots may fail in a row
             {
-                faultInjector.Upgrade.IfSome(upgrade =>
-                    cluster.ExpectWithin(upgrade.IsComplete, plan.RecoveryTimeout, "new feature level"));
+                if (faultInjector.Upgrade is { } upgrade)
+                    cluster.ExpectWithin(upgrade.IsComplete, plan.RecoveryTimeout, "new feature level");
                 cluster.ExpectWithin(_ => !faultInjector.HasDamagedSnapshot, plan.RecoveryTimeout, "repair of the damaged snapshot");
             }
 
             FinalChecks.RequireRecovery(plan.RecoveryTimeout, cluster, workload);
             feedCheck.RequireCatchUp(plan.RecoveryTimeout);
             if (plan.PreferredLeaderDelay is { } delay) preferenceCheck.RequireStableLeader(delay, plan.RecoveryTimeout);
-            if (plan.Kinds.Has(Faults.SlowDisk)) faultInjector.SlowDisks.RequireProgress();
+            if (plan.Kinds.Has(Faults.SlowDisk)) new SlowDiskCheck(cluster.Cluster).RequireProgress();
             return commandCheck.FindDisorder() || FinalChecks.CheckClientHistory(workload) || commandCheck.FindFalseOutcome();
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)

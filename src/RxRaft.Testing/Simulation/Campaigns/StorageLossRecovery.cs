@@ -8,23 +8,26 @@ namespace RxRaft.Testing;
 /// the cluster, and is added again.
 /// </summary>
 /// <param name="cluster">The cluster.</param>
-/// <param name="restoresBackups">Whether the node starts from a backup instead, if the other nodes can detect that.</param>
 /// <remarks>
 /// Only one node at a time loses its storage, and only if every configuration in any node's log still has a majority without
 /// it. Raft does not survive more.
 /// </remarks>
-internal sealed class StorageLossRecovery(SimulatedCluster cluster, bool restoresBackups = false)
+internal sealed class StorageLossRecovery(SimulatedCluster cluster)
 {
     private Option<StorageLoss> currentLoss;
 
     /// <summary>Whether the recovery from the last loss is complete.</summary>
     public bool IsRecovered => currentLoss.IsNone;
 
-    /// <summary>Clears the storage of a node and restarts it. Does nothing if that is not safe at the moment.</summary>
-    public void LoseStorage(NodeId node)
+    /// <summary>Whether a loss is safe at the moment.</summary>
+    public bool CanLoseStorage => cluster.HasBootstrapped && currentLoss.IsNone && cluster.Nodes.ForAll(KnowsOnlySafeConfigurations);
+
+    /// <summary>Replaces the storage of a node and restarts it. Does nothing unless <see cref="CanLoseStorage"/>.</summary>
+    /// <param name="node">The node.</param>
+    /// <param name="backup">An old backup that the other nodes can detect as such; by default the storage is blank.</param>
+    public void LoseStorage(NodeId node, Option<StorageBackup> backup = default)
     {
-        var backup = restoresBackups && currentLoss.IsNone ? TakeOldBackup(node) : None;
-        if (!cluster.HasBootstrapped || currentLoss.IsSome || !cluster.Nodes.ForAll(KnowsOnlySafeConfigurations)) return;
+        if (!CanLoseStorage) return;
 
         cluster.Redeploy(node, () => backup.Match(old => cluster.RestoreStorage(node, old), () => cluster.WipeStorage(node)));
         currentLoss = new StorageLoss(node);
@@ -47,22 +50,6 @@ internal sealed class StorageLossRecovery(SimulatedCluster cluster, bool restore
         if (!loss.IsRemoved) RemoveMember(loss, cluster[leader]);
         else if (!configuration.IsVoter(loss.Node)) cluster[leader].Operators.TryAddMember(loss.Node);
         else if (configuration is ClusterConfiguration.Simple) currentLoss = None;
-    }
-
-    /// <summary>Takes a backup, restarts the node and lets it work on. None unless all other nodes have noticed the restart.</summary>
-    private Option<StorageBackup> TakeOldBackup(NodeId node)
-    {
-        cluster.CrashAt(default);
-        cluster.Network.HealAll();
-        if (cluster.IsRunning(node)) cluster.Crash(node);
-        var backup = cluster.BackUpStorage(node);
-        cluster.Start().RunFor(TimeSpan.FromMilliseconds(500));
-
-        var others = toSeq(cluster.Nodes).Filter(other => other != node);
-        return backup.State.Metadata is { Info.StartCount: > 0 } old && others.ForAll(other =>
-                cluster.GetDurableState(other).Metadata?.Peers.Find(node).Exists(old.Info.IsSupersededBy) is true)
-            ? backup
-            : None;
     }
 
     private static void RemoveMember(StorageLoss loss, RaftNode leader) =>

@@ -12,6 +12,8 @@ namespace RxRaft.Verification.Application;
 /// <summary>What runs on the order book for the life of a process: a named stream, the feed, and an observed query.</summary>
 internal sealed class Subscriptions(Shop shop, Acknowledgements counts, Func<SwarmProcess, bool> hasBook)
 {
+    private static readonly Fault[] Removals = [Faults.MemberChange, Faults.LostDisk, Faults.OutdatedDisk, Faults.DamagedLog];
+
     /// <summary>For each job, the number of orders that it has last seen, and the number that it must reach to count as current.</summary>
     private readonly Dictionary<Job, (long Seen, long Goal)> positions = [];
 
@@ -49,7 +51,7 @@ internal sealed class Subscriptions(Shop shop, Acknowledgements counts, Func<Swa
 
     /// <summary>The operator removes a node that still runs, for good or to add it again.</summary>
     private bool IsRemoval(string cause) => cause.Contains("no longer a member", StringComparison.Ordinal) && shop.FindRecent(TimeSpan.Zero)
-        .Any(one => one.Fault == Faults.MemberChange || one.Fault == Faults.LostDisk || one.Fault == Faults.DamagedLog);
+        .Any(one => Removals.Contains(one.Fault));
 
     private Task ImportAsync(Job job, CancellationToken end)
     {

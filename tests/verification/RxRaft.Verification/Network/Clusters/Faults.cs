@@ -4,6 +4,7 @@ using System.Linq;
 namespace RxRaft.Verification.Network;
 
 /// <summary>Random faults of a cluster and its clients. The seed leaves out some kinds, which could hide the others.</summary>
+/// <remarks>They act on sockets and certificates. Those of swarms need a <see cref="SimulatedCluster"/>, and there is none here.</remarks>
 internal sealed class Faults
 {
     private readonly Cluster cluster;

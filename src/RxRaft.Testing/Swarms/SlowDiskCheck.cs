@@ -2,15 +2,9 @@ using System.Linq;
 
 namespace RxRaft.Testing;
 
-/// <summary>Slows disks down until two writes no longer fit into an election timeout.</summary>
-/// <param name="cluster">The cluster.</param>
-/// <param name="random">Chooses the disks and their latency.</param>
-internal sealed class SlowDiskFaults(SimulatedCluster cluster, SeededRandom random)
+/// <summary>Checks elections on disks that are so slow that two writes do not fit into an election timeout.</summary>
+internal sealed class SlowDiskCheck(SimulatedCluster cluster)
 {
-    public Seq<Action<NodeId>> CreateActions() => Seq<Action<NodeId>>(SlowDown, _ => cluster.Nodes.Iter(SlowDown), _ => Finish());
-
-    public void Finish() => cluster.Nodes.Iter(node => cluster.SlowDownStorage(node, TimeSpan.Zero));
-
     /// <summary>Requires that a cluster without other faults replaces its leader although all disks are slow.</summary>
     /// <exception cref="LivenessException">No leader commits an entry in time. For that, it must outlast a write.</exception>
     public void RequireProgress()
@@ -36,7 +30,4 @@ internal sealed class SlowDiskFaults(SimulatedCluster cluster, SeededRandom rand
         var others = cluster.RunningNodes.Where(node => cluster.GetState(node).IsVoter).Select(node => (node, true));
         return leader.Configuration.CountVotes(NodeMap.From(others)) is VoteResult.Won;
     }
-
-    private void SlowDown(NodeId node) =>
-        cluster.SlowDownStorage(node, cluster.Options.Protocol.MinElectionTimeout * random.NextBetween(0.2, 1.5));
 }

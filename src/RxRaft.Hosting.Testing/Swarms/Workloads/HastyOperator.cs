@@ -1,0 +1,76 @@
+using LanguageExt;
+using RxRaft.Protocol;
+
+namespace RxRaft.Testing;
+
+/// <summary>The operator of nodes without hosts. It sends random requests to the leader, and waits for no answer.</summary>
+/// <param name="mayLoseDisks">Whether three voters must remain, so that the cluster survives the loss of a disk.</param>
+internal sealed class HastyOperator(IFaultRun run, SeededRandom random, bool mayLoseDisks) : IOperator
+{
+    public StorageLossRecovery Recovery { get; } = new(run.Fleet.Cluster);
+
+    /// <summary>Null unless the run has a second version of its program.</summary>
+    public FeatureUpgrade? FeatureUpgrade { get; set; }
+
+    public bool CanReplaceDisk => Recovery.CanLoseStorage;
+
+    private SimulatedCluster Cluster => run.Fleet.Cluster;
+
+    public void Transfer(Incident incident) =>
+        _ = run.Fleet.Leader?.RunningNode!.Operators.TryTransferLeadership(incident.ChooseMember().Node);
+
+    public void ChangeMembers(Incident incident)
+    {
+        if (Cluster.Leader.Case is not NodeId leader) return;
+
+        var (node, requests) = (incident.ChooseMember().Node, Cluster[leader].Operators);
+        var configuration = Cluster.GetState(leader).Configuration;
+        var voters = Cluster.Nodes.Where(configuration.IsVoter).ToList();
+        _ = random.NextInt(4) switch
+        {
+            0 => requests.TryAddMember(node),
+            1 when voters.Count > 3 => requests.TryRemoveMember(incident.Choose<NodeId>(voters)),
+            2 => requests.TryChangeMembership(ChooseVoters(incident)),
+            _ when mayLoseDisks && voters.Count <= 3 && configuration.IsVoter(node) => null,
+            _ => requests.TryChangeMembership(new MembershipChange.AddLearner(node)),
+        };
+    }
+
+    public void Upgrade(Incident incident) => FeatureUpgrade?.Continue();
+
+    public void TakeSnapshots()
+    {
+        foreach (var node in Cluster.RunningNodes) _ = Cluster[node].Operators.TryTakeSnapshot();
+        run.Wait(3 * Cluster.Options.Storage.MaxLatency);
+    }
+
+    /// <remarks>The later steps of the replacement are those of <see cref="Recovery"/>.</remarks>
+    public void ReplaceDisk(SwarmProcess node, StorageBackup? image = null) =>
+        Recovery.LoseStorage(node.Node, Prelude.Optional(image));
+
+    public void Restart(SwarmProcess process, Action? change = null) => Cluster.Redeploy(process.Node, change ?? (() => { }));
+
+    public void Roll(List<SwarmProcess> processes, Action<SwarmProcess> change)
+    {
+        foreach (var process in processes.FindAll(_ => random.NextBool(0.7))) Restart(process, () => change(process));
+    }
+
+    public void RepairCluster()
+    {
+        run.Fleet.EndAll(incident => incident.Duration is not null);
+        Cluster.Start();
+    }
+
+    public void OverlookMistake()
+    {
+        // The incident lasts for its planned time, while the next faults begin.
+    }
+
+    /// <summary>Chooses at least three, if there are so many nodes. Often several voters change at once.</summary>
+    private MembershipChange.Replace ChooseVoters(Incident incident)
+    {
+        var voters = NodeSet.From(Cluster.Nodes.Where(_ => random.NextBool(0.6)).ToList());
+        while (voters.Count < Math.Min(3, Cluster.Nodes.Count)) voters = voters.TryAdd(incident.Choose(Cluster.Nodes));
+        return new MembershipChange.Replace(voters, []);
+    }
+}
