@@ -41,7 +41,7 @@ internal sealed class ServiceScheduler(VirtualProcess process, Func<TimeSpan> ge
         if (delay is not { } length) return waiting.Scheduler.Schedule(work, static (_, due) => due.Run());
         if (length <= MaxShortWait)
         {
-            if (Inner.Now + length > waiting.BusyUntil) waiting.BusyUntil = Inner.Now + length;
+            if (Inner.Now + length > waiting.LastTimerDueAt) waiting.LastTimerDueAt = Inner.Now + length;
             process.Observer?.OnTimerStarted(waiting, length);
             return waiting.Scheduler.Schedule(work, length, static (_, due) => due.Run());
         }
@@ -55,7 +55,7 @@ internal sealed class ServiceScheduler(VirtualProcess process, Func<TimeSpan> ge
     /// <summary>A swarm jumps without being asked, so it spares the long waits of work that is awake: they are its timeouts.</summary>
     /// <remarks>All hosted services count as one piece of work. So one that never sleeps only delays the others.</remarks>
     private bool IsSleep(LongWait wait) => process.Observer is null
-        || (wait.Age > MinSleep && wait.Work.BusyUntil < Inner.Now)
+        || (wait.Age > MinSleep && wait.Work.LastTimerDueAt < Inner.Now)
         || (wait.Age > MaxShortWait && wait.Work == process.HostedServices);
 
     private sealed class LongWait(List<LongWait> all, TrackedWork work, TimeSpan length, Func<IDisposable> action) : IDisposable

@@ -18,7 +18,7 @@ internal sealed class TrackedWork(VirtualProcess process, WorkId? id)
     public bool IsHeldByProcess { get; init; }
 
     /// <summary>When its latest short timer is due, on the clock of its process.</summary>
-    public DateTimeOffset BusyUntil { get; set; }
+    public DateTimeOffset LastTimerDueAt { get; set; }
 
     /// <summary>Ends its waits.</summary>
     public IScheduler Scheduler => field ??= process.CreateScheduler(this);

@@ -26,6 +26,8 @@ internal sealed class PromptnessChecker(SwarmRun run)
         if (unhealthyTime > Site.Slowness * HandoverLimit) Fail("an unhealthy leader hands over", unhealthyTime, $"{Site.Leader} leads");
 
         if (!truth.MustServe) uncertainAt = run.Now;
+        if (Site.Swarm.Definition.PromptGoals is []) return;
+
         var calmSince = run.PostponeOwnRule(Durations.Max(changedAt, uncertainAt));
         foreach (var (rule, limit) in Site.Swarm.Definition.PromptGoals)
             if (rule.MeasureBreach(run, calmSince) > limit) Fail(rule.Name, limit, rule.Describe());

@@ -19,10 +19,12 @@ internal sealed class TargetedFaults(SwarmRun run)
 
     private static readonly TimeSpan FailoverTime = TimeSpan.FromSeconds(6), MaxCountdownTime = TimeSpan.FromSeconds(150);
     private static readonly TimeSpan Gap = TimeSpan.FromSeconds(0.5), MaxPlayTime = TimeSpan.FromMinutes(15);
+    private static readonly TimeSpan JobPollInterval = TimeSpan.FromSeconds(1);
 
     private readonly Queue<PlannedFault> waiting = new();
     private Countdown? countdown;
     private Incident? current;
+    private TimeSpan nextJobPoll;
     private int attempts;       // to aim the next fault
 
     /// <summary>A process that wakes up gets a moment to do its harm before the next fault.</summary>
@@ -49,16 +51,26 @@ internal sealed class TargetedFaults(SwarmRun run)
     public void Stop()
     {
         waiting.Clear();
+        attempts = 0;
         if (current is not { IsActive: true }) countdown = null;
     }
 
     public void Tick()
     {
+        if (!run.Site.Swarm.HasClockJumps && run.Now >= nextJobPoll) ExpectJobs();
         if (countdown?.IsObsolete() == true) countdown = null;
         if (countdown is null && IsReady && waiting.TryPeek(out var next)) Aim(next);
     }
 
     private bool IsLive(WorkActivity activity) => run.Now < activity.BusyUntil + IdleTime;
+
+    /// <summary>A job has no timer between its runs. If no jump brings its next run soon, it would count as done.</summary>
+    private void ExpectJobs()
+    {
+        nextJobPoll = run.Now + JobPollInterval;
+        foreach (var (job, distance) in run.ClockJumps.FindWaitingJobs().Where(job => job.Distance <= ServiceScheduler.MaxShortWait))
+            Work.Find(job)?.ExpectWait(run.Now + distance);
+    }
 
     private bool OnWait(TrackedWork work)
     {
@@ -74,10 +86,9 @@ internal sealed class TargetedFaults(SwarmRun run)
     {
         var random = new SeededRandom(planned.Seed);
         var position = random.NextBetween(0, 1) / Math.Pow(4, attempts);      // slow work may not have got that far
-        var ranks = random.Fork();
-        var target = Work.Activities.Where(IsLive).MinBy(activity => ranks.NextBetween(0, 1) / (activity.HasLease ? LeaseWeight : 1));
-        if (target is null) return;
+        if (Work.Activities.Where(IsLive).ToList() is not [_, ..] live) return;
 
+        var target = PlannedFault.Draw(random.Fork(), live, activity => activity.HasLease ? LeaseWeight : 1);
         attempts++;
         var end = run.Now + MaxCountdownTime;
         countdown = new(

@@ -31,18 +31,23 @@ internal sealed class ClockJumps(Site site)
         nextJump = Cluster.Now + PollInterval;
         var now = Cluster.GetTrueWallClock();
         var all = FindJobs(leader);
-        var jobs = all.ToLookup(job => IsWaiting(job.Value, now), job => new Goal(job.Key, job.Value.DueAt - now));
+        var running = all.Where(job => !IsWaiting(job.Value, now)).Select(job => job.Key).ToList();
         failing = [.. all.Where(job => job.Value.IsFailing).Select(job => job.Key)];
-        var (waiting, running) = (jobs[true], jobs[false].Select(job => job.Name).ToList());
-        foreach (var job in waiting.Where(job => job.Distance <= ServiceScheduler.MaxShortWait && !site.Swarm.HasClockJumps))
-            site.Work.Find(job.Name)?.ExpectWait(Cluster.Now + job.Distance);
-
-        var goals = waiting.Where(job => job.Distance > MinJobDistance)
+        var goals = FindWaitingJobs().Where(job => job.Distance > MinJobDistance)
             .Concat(FindTimers(leader, now).Concat(FindLongWaits()).Where(goal => goal.Distance > ServiceScheduler.MaxShortWait))
             .Where(goal => goal.Distance <= MaxDistance && (IsAllowed(goal, running) || IsNeeded(goal)));
 
         // They take turns, or a job for each minute would hide the nightly one.
         if (goals.MinBy(goal => (servedAt.GetValueOrDefault(goal.Name), goal.Distance)) is { } next) Jump(next);
+    }
+
+    /// <summary>Returns the jobs that wait for their next occurrence, as far as the leader knows.</summary>
+    public IEnumerable<Goal> FindWaitingJobs()
+    {
+        if (site.Leader is not { IsPaused: false, RunningNode: { } leader }) return [];
+
+        var now = Cluster.GetTrueWallClock();
+        return FindJobs(leader).Where(job => IsWaiting(job.Value, now)).Select(job => new Goal(job.Key, job.Value.DueAt - now));
     }
 
     /// <remarks>The backoff after deaths is the time in which the processes restart, so a jump must not skip it.</remarks>
@@ -84,7 +89,7 @@ internal sealed class ClockJumps(Site site)
         foreach (var process in site.Members) process.Application?.Post(_ => process.RunningNode?.Runtime.CheckWallClock());
     }
 
-    private sealed record Goal(string Name, TimeSpan Distance);
+    public sealed record Goal(string Name, TimeSpan Distance);
 
     private sealed class NextTimer(RaftNode leader) : IPartVisitor<DateTimeOffset?>
     {
