@@ -31,6 +31,13 @@ internal sealed class Bookkeeping(Shop shop)
     private readonly SortedDictionary<DateTimeOffset, JobRecord> records = [];
     private readonly System.Collections.Generic.HashSet<JobRecord> checkedRecords = [];
     private readonly List<string> wishes = [];
+
+    /// <summary>The jobs that wait for the answer to a removal. It may take effect at any time until then.</summary>
+    private readonly List<Job> removers = [];
+
+    /// <summary>The records that have come during a removal. Its answer tells whether they continue the earlier ones.</summary>
+    private readonly Queue<JobRecord> heldRecords = [];
+
     private bool mayBePaused;
     private int removals;
     private (JobRun Run, int History)? latest;
@@ -48,7 +55,10 @@ internal sealed class Bookkeeping(Shop shop)
     private int WrongClockCount => shop.Swarm.Incidents.Where(one => one.Fault == Faults.WrongClock).DistinctBy(one => one.Process).Count();
 
     /// <summary>Changes at each loss of data or removal, after which earlier occurrences can come again.</summary>
-    private int History => shop.DataLossCount + removals;
+    /// <remarks>A process that has died without an answer may have removed the job.</remarks>
+    private int History => shop.DataLossCount + removals + removers.Count(job => !job.IsAlive);
+
+    private bool IsRemovalPending => removers.Exists(job => job.IsAlive);
 
     public static void AddTo(Shop shop) => new Bookkeeping(shop).AddRules();
 
@@ -87,7 +97,7 @@ internal sealed class Bookkeeping(Shop shop)
         (incident.Fault == Faults.StalledApply || incident.Fault == Faults.FullDisk || incident.Fault == Faults.LowDisk)
         && shop.HasWork(incident.Process));
 
-    private bool IsAlarmDue() => IsLate && latest?.History == History && !WasWallClockWrong;
+    private bool IsAlarmDue() => IsLate && latest?.History == History && !IsRemovalPending && !WasWallClockWrong;
 
     private async Task CloseAsync(Job job, JobRun run, CancellationToken stop)
     {
@@ -102,7 +112,7 @@ internal sealed class Bookkeeping(Shop shop)
 
     private void CheckOrder(JobRun run)
     {
-        var before = latest?.History == History ? latest?.Run : null;
+        var before = latest?.History == History && !IsRemovalPending ? latest?.Run : null;
         latest = (run, History);
         shop.Swarm.Assert("only completed runs count", run.LastCompleted is not { } last || completed.Contains(last), $"{run}");
         if (before is null) return;
@@ -115,8 +125,14 @@ internal sealed class Bookkeeping(Shop shop)
     private async Task ObserveAsync(Job job)
     {
         using var history = job.Get<RaftWorkers>().ObserveJobHistory(Closing)
-            .Subscribe(record => CheckRecord(record, job.Get<TimeProvider>().GetUtcNow()), onError: _ => { });
+            .Subscribe(record => OnRecord(record, job.Get<TimeProvider>().GetUtcNow()), onError: _ => { });
         await job.WaitAsync(seconds: 1e6, job.Stopping);
+    }
+
+    private void OnRecord(JobRecord record, DateTimeOffset now)
+    {
+        heldRecords.Enqueue(record);
+        while (!IsRemovalPending && heldRecords.TryDequeue(out var held)) CheckRecord(held, now);
     }
 
     /// <summary>Each occurrence ends in exactly one recorded way, and that agrees with what the job has really done.</summary>
@@ -175,23 +191,28 @@ internal sealed class Bookkeeping(Shop shop)
         mayBePaused |= wishes.Contains(Paused);
         if (wishes.Remove(RunByHand)) await operations.RunJobAsync(Closing, Operator, end);
         else if (status.Occurrence is { } next && wishes.Remove(Skipped)) await operations.SkipJobAsync(Closing, next, Operator, end);
-        else if (wishes.Remove(Removed)) await RemoveAsync(operations, end);
+        else if (wishes.Remove(Removed)) await RemoveAsync(job, end);
         else if (wishes.Contains(Paused) && status.PausedBy is null) await operations.PauseJobAsync(Closing, Operator, end);
         else if (!wishes.Contains(Paused) && status.PausedBy is not null) await operations.ResumeJobAsync(Closing, Operator, end);
     }
 
     /// <summary>Refused unless all replicas are away. The first one that returns then declares the job again.</summary>
-    private async Task RemoveAsync(RaftOperations operations, CancellationToken end)
+    private async Task RemoveAsync(Job job, CancellationToken end)
     {
-        // It may take effect at any time until the answer, and this process may not live to see that.
-        removals++;
+        var isRefused = false;
+        removers.Add(job);
         try
         {
-            await operations.RemoveJobAsync(Closing, end);
+            await job.Get<RaftOperations>().RemoveJobAsync(Closing, end);
+        }
+        catch (RaftRequestException refusal) when (refusal.Failure == RequestFailure.Rejected)
+        {
+            isRefused = true;
         }
         finally
         {
-            removals++;
+            removers.Remove(job);
+            if (!isRefused) removals++;
         }
     }
 
