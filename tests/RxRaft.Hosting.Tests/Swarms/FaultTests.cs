@@ -16,6 +16,7 @@ public sealed class FaultTests
     public void Fault_changes_the_run_of_a_correct_application_and_breaks_no_rule(string name)
     {
         var fault = Faults.All.Single(one => one.Name == name);
+        if (fault == Faults.BusyLinks) fault = fault with { Targets = IsLeader };       // the links between followers are idle
         Fault[] faults = fault == Faults.TargetedAtRaft ? [fault with { Weight = 1 }, Faults.MemberChange] : [fault];
 
         var result = Swarm.Evaluate(seed: 1, swarm =>
@@ -23,6 +24,8 @@ public sealed class FaultTests
 
         Assert.Empty(result.Failures);
         Assert.NotEqual(result.RepeatWithout(name).EffectCount, result.EffectCount);
+
+        static bool IsLeader(SwarmProcess process) => process.RunningNode?.State.Role is Role.Leader;
     }
 
     [Fact]
