@@ -35,7 +35,10 @@ internal sealed class Worker(
     private const int StepsUnderLock = 5;
 
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(100);
-    private static readonly HttpClient Http = new(new SocketsHttpHandler { UseProxy = false });
+
+    /// <summary>It closes idle connections before the store does, because a request that meets that closing fails.</summary>
+    private static readonly HttpClient Http =
+        new(new SocketsHttpHandler { UseProxy = false, PooledConnectionIdleTimeout = TimeSpan.FromSeconds(5) });
 
     private static volatile bool isUnhealthy;
     private static volatile Task<int> burst = Task.FromResult(0);

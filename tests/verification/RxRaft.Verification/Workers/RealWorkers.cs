@@ -10,10 +10,15 @@ namespace RxRaft.Verification.Workers;
 internal static class RealWorkers
 {
     /// <returns>An <see cref="ExitCode"/>.</returns>
-    public static int Run(int rounds, bool build) =>
-        DeployCommand.Run(DeployCommand.ServiceFolder, build, program => RunScenarioAsync(program, rounds));
+    /// <remarks>In one cluster, the kills of several rounds would be a crash loop, whose partitions wait for up to six minutes.</remarks>
+    public static int Run(int rounds, bool build) => DeployCommand.Run(DeployCommand.ServiceFolder, build, async program =>
+    {
+        for (var round = 0; round < rounds; round++)
+            if (!await RunRoundAsync(program)) return false;
+        return true;
+    });
 
-    private static async Task<bool> RunScenarioAsync(string program, int rounds)
+    private static async Task<bool> RunRoundAsync(string program)
     {
         var cluster = new ProcessCluster();
         var processes = Enumerable.Range(1, 6).Select(id => new ServiceNode(id, program, cluster)).ToArray();
@@ -26,7 +31,7 @@ internal static class RealWorkers
         try
         {
             foreach (var voter in Environment.IsPrivilegedProcess ? voters : []) disks.Add(await MountDiskAsync(voter.DataDirectory));
-            await new WorkersScenario(voters, clients, firewall, store, server.Url).RunAsync(rounds);
+            await new WorkersScenario(voters, clients, firewall, store, server.Url).RunAsync();
             hasEnded = true;
         }
         catch (DeployException failure)

@@ -6,12 +6,12 @@ internal static class WorkersCommand
     private const string Description = """
         Kills, pauses, stops, cuts off and overloads workers and nodes, lets work throw, and fills a disk.
         They are real processes, and a store outside the cluster checks their fencing tokens.
-        That takes a few minutes, and needs Linux. The full disk needs root, and is left out otherwise.
+        A round takes a few minutes, and needs Linux. The full disk needs root, and is left out otherwise.
         Exit codes: 0 no failure, 1 a failure, 2 invalid arguments.
         """;
 
     private static readonly Cli.Option<int> Rounds =
-        CommandOptions.CreateNumber("--rounds N", "How often the real processes get each fault (default: 1).", 1, 1_000);
+        CommandOptions.CreateNumber("--rounds N", "How often it runs, each time with a new cluster (default: 1).", 1, 1_000);
 
     private static readonly Cli.Option<bool> NoBuild =
         CommandOptions.CreateFlag("--no-build", "Use the service as it was last built in the configuration Release.");

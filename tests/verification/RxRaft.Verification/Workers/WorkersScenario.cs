@@ -25,7 +25,7 @@ internal sealed class WorkersScenario(ServiceNode[] voters, ServiceNode[] client
     private volatile ServiceNode[] healthy = [];
 
     /// <exception cref="DeployException">A step has failed.</exception>
-    public async Task RunAsync(int rounds)
+    public async Task RunAsync()
     {
         BeginStep($"Start {voters.Length} nodes and {clients.Length} clients, with leases of {Lifetime.TotalSeconds} s");
         foreach (var process in Nodes) Start(process);
@@ -33,22 +33,19 @@ internal sealed class WorkersScenario(ServiceNode[] voters, ServiceNode[] client
         var changes = ChangeSettingsAsync(timer);
         await WaitForRecoveryAsync();
 
-        for (var round = 0; round < rounds; round++)
+        await DisturbAsync("Stop", clients, StopAsync, RestartAsync);
+        foreach (var candidates in new[] { clients, voters })
         {
-            await DisturbAsync("Stop", clients, StopAsync, RestartAsync);
-            foreach (var candidates in new[] { clients, voters })
-            {
-                await DisturbAsync("Kill", candidates, KillAsync, RestartAsync);
-                await DisturbAsync("Pause", candidates, PauseAsync, ResumeAsync);
-                await DisturbAsync("Cut off", candidates, victim => Do(() => firewall.CutOff(victim)), _ => Do(firewall.Heal));
-            }
-
-            await FillDiskAsync();
-            await MakeUnhealthyAsync(clients[round % clients.Length]);
-            await OverloadAsync(clients[0]);
-            await OverloadAsync(voters.Except([await FindLeaderAsync(voters)]).First());
-            await KillClusterAsync();
+            await DisturbAsync("Kill", candidates, KillAsync, RestartAsync);
+            await DisturbAsync("Pause", candidates, PauseAsync, ResumeAsync);
+            await DisturbAsync("Cut off", candidates, victim => Do(() => firewall.CutOff(victim)), _ => Do(firewall.Heal));
         }
+
+        await FillDiskAsync();
+        await MakeUnhealthyAsync(clients[0]);
+        await OverloadAsync(clients[0]);
+        await OverloadAsync(voters.Except([await FindLeaderAsync(voters)]).First());
+        await KillClusterAsync();
 
         timer.Dispose();
         await changes;
