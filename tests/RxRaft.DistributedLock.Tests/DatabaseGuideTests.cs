@@ -17,9 +17,11 @@ public sealed class DatabaseGuideTests
     private readonly IConfiguration section = new ConfigurationBuilder().Build();
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Each_order_gets_one_invoice() => RunSwarm<Invoicer>(seed: 1);
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Swarm_finds_the_first_draft()
     {
         var failure = Assert.Throws<SwarmFailedException>(() => RunSwarm<FirstDraft>(seed: 1));

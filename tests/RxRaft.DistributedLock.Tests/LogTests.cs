@@ -55,6 +55,7 @@ public sealed class LogTests : IDisposable
 
     [Theory]
     [InlineData(1, 1), InlineData(20, 10)]
+    [Trait(Category.Name, Category.Slow)]
     public void Messages_about_waits_are_limited_in_each_minute(int locks, int expected)
     {
         var client = AddClient("w1");

@@ -31,6 +31,7 @@ public sealed class OverloadTests : IDisposable
     [InlineData(Place.Leader)]
     [InlineData(Place.Follower)]
     [InlineData(Place.Client)]
+    [Trait(Category.Name, Category.Slow)]
     public void Process_gets_and_keeps_a_lock_during_its_own_burst_of_commands(Place place)
     {
         SendBurst(place);

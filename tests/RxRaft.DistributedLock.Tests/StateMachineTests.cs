@@ -68,6 +68,7 @@ public sealed class StateMachineTests
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Indexes_snapshots_and_messages_agree_with_a_plain_list()
     {
         var (random, machine, model) = (new SeededRandom(1), new CountedTime(), new ListModel());

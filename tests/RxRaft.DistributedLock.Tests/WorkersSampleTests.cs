@@ -10,6 +10,7 @@ using Workers;
 namespace RxRaft.DistributedLock;
 
 /// <summary>The real registrations of RxRaft.Samples.Workers in virtual time: three nodes, three workers and a table in memory.</summary>
+[Trait(Category.Name, Category.Slow)]
 public sealed class WorkersSampleTests : IDisposable
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);

@@ -15,6 +15,7 @@ public sealed class StateMachineTests
     /// <remarks>The swarm also checks determinism, snapshots, and that the results are linearizable.</remarks>
     [Theory]
     [MemberData(nameof(Seeds))]
+    [Trait(Category.Name, Category.Slow)]
     public void All_nodes_agree_whatever_fails(ulong seed)
     {
         var workload = new WorkloadDefinition<OrleansState, OrleansCommand, Answer<bool>>(new OrleansStateMachine(), CreateCommand)

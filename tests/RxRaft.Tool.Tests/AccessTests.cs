@@ -80,6 +80,7 @@ public sealed class AccessTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Change_is_undone_if_a_client_rejects_it_which_may_only_read()
     {
         await StartNodeAsync(WithReader);
@@ -93,6 +94,7 @@ public sealed class AccessTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Forced_change_stays_and_its_rejection_undoes_no_later_change()
     {
         await StartNodeAsync(WithReader);

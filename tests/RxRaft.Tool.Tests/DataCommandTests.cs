@@ -76,6 +76,7 @@ public sealed class DataCommandTests(DataCommandTests.Service service) : IClassF
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Lease_of_a_worker_is_shown_with_its_process_and_can_be_revoked()
     {
         await using var group = service.App.Services.GetRequiredService<RaftWorkers>().Join("g");
@@ -89,6 +90,7 @@ public sealed class DataCommandTests(DataCommandTests.Service service) : IClassF
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Job_is_listed_paused_run_by_hand_and_skipped()
     {
         await WaitUntil(async () => (await Run("jobs")).Output.Contains("waiting", StringComparison.Ordinal));

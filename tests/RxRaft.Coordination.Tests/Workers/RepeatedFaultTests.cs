@@ -16,6 +16,7 @@ public sealed class RepeatedFaultTests : IDisposable
 
     [Theory]
     [InlineData(1), InlineData(2), InlineData(3), InlineData(4), InlineData(5), InlineData(6)]
+    [Trait(Category.Name, Category.Slow)]
     public void Fault_after_any_others_and_the_longest_backoff_is_handled_as_fast_as_the_first(ulong seed)
     {
         var random = new SeededRandom(seed);

@@ -85,6 +85,7 @@ public sealed class ServiceHealthTests : IDisposable
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Short_outages_of_a_shared_health_check_do_not_add_up_to_an_alarm()
     {
         reportsProgress = false;
@@ -171,6 +172,7 @@ public sealed class ServiceHealthTests : IDisposable
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Replica_is_healthy_soon_after_each_outage_of_the_database()
     {
         SimulatedClient[] replicas =

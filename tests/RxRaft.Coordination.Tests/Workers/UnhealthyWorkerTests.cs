@@ -30,6 +30,7 @@ public sealed class UnhealthyWorkerTests : IDisposable
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Member_that_stays_unhealthy_gets_one_try_with_its_share_after_one_minute_and_after_two_more()
     {
         StartWithUnhealthyMember();
@@ -43,6 +44,7 @@ public sealed class UnhealthyWorkerTests : IDisposable
 
     [Theory]
     [InlineData(true), InlineData(false)]
+    [Trait(Category.Name, Category.Slow)]
     public void Member_that_has_recovered_gets_its_share_back_a_minute_after_the_progress_elsewhere(bool reportsProgress)
     {
         fleet.ReportsProgress = reportsProgress;
@@ -57,6 +59,7 @@ public sealed class UnhealthyWorkerTests : IDisposable
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Tries_at_home_raise_no_alarm_for_work_that_reports_nothing_and_runs_well_at_its_owner()
     {
         fleet.ReportsProgress = false;
@@ -103,6 +106,7 @@ public sealed class UnhealthyWorkerTests : IDisposable
 
     [Theory]
     [InlineData("abcde", 16), InlineData("abcdefghij", 32)]
+    [Trait(Category.Name, Category.Slow)]
     public void Each_partition_finds_the_one_healthy_member_among_many(string members, int partitions)
     {
         fleet.Behave = run => run.Worker == "a" ? null : throw new IOException();
@@ -168,6 +172,7 @@ public sealed class UnhealthyWorkerTests : IDisposable
 
     [Theory]
     [InlineData(10), InlineData(20), InlineData(100)]
+    [Trait(Category.Name, Category.Slow)]
     public void All_work_continues_and_returns_home_after_an_outage_of_its_store(int seconds)
     {
         SimulatedClient[] workers = [.. "abc".Select(name => fleet.Add($"{name}"))];
@@ -186,6 +191,7 @@ public sealed class UnhealthyWorkerTests : IDisposable
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Worker_in_a_crash_loop_gets_a_share_at_each_start_and_leaves_no_trace()
     {
         SimulatedClient[] workers = [.. "abc".Select(name => fleet.Add($"{name}"))];

@@ -46,6 +46,7 @@ public sealed class WorkerClusterTests
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Join_wakes_only_the_processes_whose_partitions_change()
     {
         using var test = new VirtualCluster(WorkerTests.AddNode);

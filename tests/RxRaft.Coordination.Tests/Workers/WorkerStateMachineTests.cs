@@ -39,6 +39,7 @@ public sealed class WorkerStateMachineTests
 
     [Theory]
     [InlineData(1), InlineData(2), InlineData(3), InlineData(4), InlineData(5), InlineData(6), InlineData(7), InlineData(8)]
+    [Trait(Category.Name, Category.Slow)]
     public void Indexes_agree_with_the_members_after_any_commands_and_the_group_settles(ulong seed)
     {
         var random = new SeededRandom(seed);
@@ -245,6 +246,7 @@ public sealed class WorkerStateMachineTests
 
     [Theory]
     [InlineData(1), InlineData(2), InlineData(3), InlineData(4), InlineData(5), InlineData(6), InlineData(7), InlineData(8)]
+    [Trait(Category.Name, Category.Slow)]
     public void Whatever_one_partition_throws_all_others_have_the_same_owners(ulong seed)
     {
         var (faulty, sound) = (new WorkerStateMachineTests { partitions = 9 }, new WorkerStateMachineTests { partitions = 9 });

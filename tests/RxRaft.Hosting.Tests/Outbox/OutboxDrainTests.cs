@@ -16,6 +16,7 @@ public sealed class OutboxDrainTests
 
     [Theory]
     [MemberData(nameof(HandOvers))]
+    [Trait(Category.Name, Category.Slow)]
     public void Planned_hand_over_repeats_no_call_and_does_not_wait_for_the_backlog(HandOver kind)
     {
         using var post = Create(delivery => delivery.Sleep(0.4)).Add(Backlog).Run(0.5);

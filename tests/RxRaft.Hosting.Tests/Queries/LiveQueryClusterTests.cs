@@ -17,6 +17,7 @@ public sealed class LiveQueryClusterTests : WalletCluster
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 8)];
 
     [Theory, MemberData(nameof(Seeds))]
+    [Trait(Category.Name, Category.Slow)]
     public void Observers_agree_with_a_plain_evaluation_through_snapshots_failovers_and_a_migration(int seed)
     {
         Start(Mode.Production, seed);

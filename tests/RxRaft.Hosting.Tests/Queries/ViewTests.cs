@@ -17,6 +17,7 @@ public sealed class ViewTests : WalletCluster
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 8)];
 
     [Theory, MemberData(nameof(Seeds))]
+    [Trait(Category.Name, Category.Slow)]
     public void Each_value_is_that_of_one_state_in_rising_order_through_failovers_snapshots_and_a_restore(int seed)
     {
         RaftQuery<Wallets, int, long>[] queries = [Plain, Keyed, AddKeys(new("third", Plain.Read))];

@@ -270,6 +270,7 @@ public sealed class VirtualTimeTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait(Category.Name, Category.Slow)]
     public void Code_that_is_only_slow_does_not_count_as_blocked(bool isOnThreadPool)
     {
         using var executor = new CooperativeExecutor((_, detail, _) => new TimeoutException(detail)) { BlockingLimit = Second };

@@ -171,6 +171,7 @@ public sealed class CheckerTests
 
     [Theory]
     [InlineData(true), InlineData(false)]
+    [Trait(Category.Name, Category.Slow)]
     public void Readiness_status_and_can_stop_must_agree_with_the_faults(bool areTooGood)
     {
         // The checker knows a partition by its name.

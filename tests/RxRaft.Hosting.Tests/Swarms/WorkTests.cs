@@ -49,6 +49,7 @@ public sealed class WorkTests
     }));
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Job_that_always_throws_fails_with_its_exception()
     {
         var result = Swarm.Evaluate(seed: 1, swarm => WithJob(swarm, _ => throw new IOException("no database")));

@@ -26,6 +26,7 @@ public sealed class UnhealthyLeaderTests : IDisposable
 
     [Theory]
     [InlineData(0, 40), InlineData(100, 310)]
+    [Trait(Category.Name, Category.Slow)]
     public void Work_that_fails_keeps_its_leader_and_its_alarm(int secondsPerFailure, int alarmAfter)
     {
         fail = (time, stop) => Task.Delay(TimeSpan.FromSeconds(secondsPerFailure), time, stop);
@@ -65,6 +66,7 @@ public sealed class UnhealthyLeaderTests : IDisposable
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Work_that_returns_late_everywhere_does_not_move_the_leadership_in_circles()
     {
         fail = (time, _) => Task.Delay(TimeSpan.FromSeconds(25), time, CancellationToken.None);

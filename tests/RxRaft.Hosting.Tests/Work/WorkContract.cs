@@ -249,6 +249,7 @@ public abstract class WorkContract : IDisposable
 
     /// <remarks>As when a proxy ends its connection each minute.</remarks>
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Work_that_makes_progress_between_its_failures_is_healthy()
     {
         Start(async time =>

@@ -11,6 +11,7 @@ public sealed class JournalReplayTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [Trait(Category.Name, Category.Slow)]
     public void Replay_covers_crashes_snapshots_and_membership_changes(ulong seed)
     {
         using var journals = new TestJournals(toSeq(Range(1, 4)).Map(id => new NodeId((ulong)id)));

@@ -16,6 +16,7 @@ public sealed class RunCheckTests
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Linearizability_failure_is_shrunk_to_a_write_and_a_stale_read()
     {
         var shrunk = ShrinkFailure(Defects.ServeStaleReads, SimulationFailure.Linearizability);

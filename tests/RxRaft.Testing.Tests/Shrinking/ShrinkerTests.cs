@@ -10,6 +10,7 @@ namespace RxRaft.Tests;
 public sealed class ShrinkerTests
 {
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Defect_1_accepting_stale_vote_requests_is_shrunk() =>
         AssertShrinks(Defects.AcceptStaleVoteRequests, "Terms never decrease", maxEvents: 25);
 
@@ -18,6 +19,7 @@ public sealed class ShrinkerTests
         Defects.SkipConsistencyCheck, "Durable before sent", maxEvents: 22, DefectTests.InitializeDifferentLogs, firstSeed: 3);
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Defect_2_append_that_keeps_the_old_vote_is_shrunk() =>
         AssertShrinks(Defects.KeepVoteOnNewerAppend, "Votes go to candidates of the term", maxEvents: 39);
 
@@ -30,6 +32,7 @@ public sealed class ShrinkerTests
         AssertShrinks(Defects.StartElectionInTwoParts, "One vote per term", maxEvents: 24);
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Defect_5_rejected_append_that_keeps_the_old_vote_is_shrunk() =>
         AssertShrinks(Defects.KeepVoteOnRejectedAppend, "Votes go to candidates of the term", maxEvents: 35);
 

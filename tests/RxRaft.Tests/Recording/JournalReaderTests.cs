@@ -108,6 +108,7 @@ public sealed class JournalReaderTests
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Random_record_with_valid_checksums_is_replayed_or_reported_with_its_offset()
     {
         var (bodies, random) = (RecordBodies(), new SeededRandom(1));

@@ -144,6 +144,7 @@ public sealed class RaftPipelineTests
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Many_effects_that_wait_for_a_write_do_not_overflow_the_stack()
     {
         var harness = new NodeHarness(ClusterConfiguration.Of(1, 2, 3)) { WriteDuration = TimeSpan.FromMilliseconds(100) };

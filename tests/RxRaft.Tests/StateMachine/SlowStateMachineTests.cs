@@ -48,6 +48,7 @@ public sealed class SlowStateMachineTests : IAsyncLifetime
 
     /// <remarks>The threads that read connections apply fast commands. A slow command must not block them.</remarks>
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Leader_keeps_its_leadership_while_every_node_applies_a_slow_command()
     {
         for (var n = 0; n < 1_000; n++) await nodes[n % 3].ProposeAsync(1).WaitAsync(MaxWait);
@@ -68,6 +69,7 @@ public sealed class SlowStateMachineTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Leader_with_a_blocking_read_is_replaced_and_recovers()
     {
         for (var n = 0; n < 300; n++) await nodes[n % 3].ProposeAsync(1).WaitAsync(MaxWait);

@@ -9,6 +9,7 @@ public sealed class AlignedScheduleTests
 
     [Theory]
     [InlineData("0 3 * * *", 1), InlineData("30 2 * * *", 1), InlineData("0,20 5,6 * * *", 4), InlineData("*/10 * * * *", StepsPerDay)]
+    [Trait(Category.Name, Category.Slow)]
     public void Each_local_time_runs_once_whichever_rules_the_owner_has(string cron, int runsPerDay)
     {
         for (var seed = 1UL; seed <= 40; seed++)

@@ -17,6 +17,7 @@ public sealed class DeadlyWorkTests
 
     [Theory]
     [InlineData("job", "JobFailing"), InlineData("service", "PartitionsUnserved"), InlineData("partition", "PartitionsUnserved")]
+    [Trait(Category.Name, Category.Slow)]
     public void Quorum_outlives_work_that_kills_its_process_and_an_alarm_names_it(string kind, string alarm)
     {
         using var cluster = Start(kind);

@@ -181,6 +181,7 @@ public sealed class JobAttemptTests : JobScenario
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Pause_of_all_voters_uses_up_no_attempt()
     {
         Work = (_, time, stop) => Task.Delay(TimeSpan.FromSeconds(20), time, stop);

@@ -88,6 +88,7 @@ public sealed class StartOnceTests : IDisposable
     }
 
     [Theory, InlineData(50, false), InlineData(1000, true)]
+    [Trait(Category.Name, Category.Slow)]
     public void Successor_waits_for_a_slow_disposal_but_not_for_one_that_hangs(int seconds, bool exits)
     {
         var active = Add("a", raft => raft.AddSingletonService<First>().Services
@@ -128,6 +129,7 @@ public sealed class StartOnceTests : IDisposable
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Exits_in_repeated_outages_are_no_crash_loop()
     {
         var only = Add("a");
@@ -180,6 +182,7 @@ public sealed class StartOnceTests : IDisposable
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Service_that_ends_one_host_after_the_other_raises_the_alarm()
     {
         brokenStep = "round";
@@ -220,6 +223,7 @@ public sealed class StartOnceTests : IDisposable
     }
 
     [Theory, InlineData("a", "b"), InlineData("b", "a")]
+    [Trait(Category.Name, Category.Slow)]
     public void Health_check_that_fails_everywhere_only_raises_the_alarm(string quick, string slow)
     {
         var active = Add("a", AddChecked);

@@ -33,6 +33,7 @@ public sealed class RaftMetricsTests
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Elections_and_pre_votes_are_counted_by_reason()
     {
         await using var hosts = HostCluster.Create(3, (builder, raft) => builder.Services.AddRaft(raft));
@@ -56,6 +57,7 @@ public sealed class RaftMetricsTests
     [Theory]
     [InlineData(true, "leader_timeout")]
     [InlineData(false, "connection_refused")]
+    [Trait(Category.Name, Category.Slow)]
     public async Task Pre_vote_after_the_loss_of_a_leader_names_the_reason(bool isSilent, string reason)
     {
         await using var hosts = HostCluster.Create(

@@ -40,6 +40,7 @@ public sealed class LogOrderCheckTests
         Assert.Empty(new WorkloadSwarm<Sum, int, int>(Workload with { Model = new ExpiringSum() }).Run(1).Failure);
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Swarm_with_timers_finds_stale_reads_only_where_they_are_served()
     {
         var correct = new WorkloadSwarm<Sum, int, int>(Workload);

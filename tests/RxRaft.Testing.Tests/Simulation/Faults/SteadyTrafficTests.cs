@@ -24,6 +24,7 @@ public sealed class SteadyTrafficTests
     [InlineData(nameof(AlarmKind.MemberUnreachable), 63)]
     [InlineData(nameof(AlarmKind.TimeoutsTooShort), 20)]
     [InlineData(nameof(AlarmKind.WritesStalled), 12)]
+    [Trait(Category.Name, Category.Slow)]
     public void Alarm_of_a_follower_comes_in_time_and_stays(string alarm, int seconds)
     {
         var kind = new AlarmKind(alarm);

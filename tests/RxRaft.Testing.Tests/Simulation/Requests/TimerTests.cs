@@ -168,6 +168,7 @@ public sealed class TimerTests : IDisposable
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Timers_that_all_succeed_but_are_late_have_an_alarm_until_they_have_caught_up()
     {
         Propose(new(Add: 1, After: Second, Count: 25_000));

@@ -23,6 +23,7 @@ public sealed class WallClockTests : IDisposable
     [InlineData(5)]
     [InlineData(7_200)]
     [InlineData(-7_200)]
+    [Trait(Category.Name, Category.Slow)]
     public void Every_command_has_the_true_time_when_the_clock_of_the_leader_jumps(int seconds)
     {
         cluster.Start().RunFor(Second);

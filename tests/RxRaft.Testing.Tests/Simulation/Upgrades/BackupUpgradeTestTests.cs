@@ -29,6 +29,7 @@ public sealed class BackupUpgradeTestTests : IDisposable
         AssertUnsafe(Wallet.Changed, @"""Amount"":-5} at \S+, state.ByAccount\[].Value differs");
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public Task First_command_is_also_found_if_the_state_is_compared_only_at_intervals()
     {
         test.Pay(test.Main, new string('x', 500_000), 1);

@@ -30,6 +30,7 @@ public sealed class DocumentedChangeTests
 
     /// <summary>By default, such a cluster would take no snapshot, and keep its whole log.</summary>
     [Theory, MemberData(nameof(Names))]
+    [Trait(Category.Name, Category.Slow)]
     public void Change_works_in_a_cluster_that_is_idle_at_the_new_level(string name) => Run(name, SnapshotPolicy.Default, isIdle: true);
 
     [Theory, MemberData(nameof(Names)), Trait(Category.Name, Category.Slow)]

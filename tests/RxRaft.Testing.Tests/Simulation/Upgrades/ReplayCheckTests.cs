@@ -35,6 +35,7 @@ public sealed class ReplayCheckTests : IDisposable
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Difference_without_proof_raises_an_alarm_for_an_hour_and_the_node_serves()
     {
         test.Deploy(new Wallet { Compare = state => state with { ByAccount = state.ByAccount.Remove("Acme") } });

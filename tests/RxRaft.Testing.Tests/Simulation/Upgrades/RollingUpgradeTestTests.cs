@@ -40,6 +40,7 @@ public sealed class RollingUpgradeTestTests
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Command_of_a_timer_is_not_taken_for_a_repeated_request()
     {
         var version = new WorkloadDefinition<TimeSpan, bool, int>(new Metronome(), (random, _, _) => random.NextBool(0.5));

@@ -74,6 +74,7 @@ public sealed class NamedStreamTests : IDisposable
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Other_nodes_continue_exactly_after_crashes_on_a_network_that_loses_repeats_and_delays()
     {
         for (var seed = 1UL; seed <= 20; seed++)

@@ -18,6 +18,7 @@ public class SegmentAllocatorTests
     public SegmentAllocatorTests() => (files.BeforeChange, files.Capacity) = (calls.Add, 100 << 20);
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void New_segment_is_filled_in_blocks_and_each_block_is_synced()
     {
         _ = new StorageEngineDriver(files, new() { SegmentBytes = 1 << 20 });

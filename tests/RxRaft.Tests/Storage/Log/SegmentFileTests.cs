@@ -14,6 +14,7 @@ public sealed class SegmentFileTests
     public SegmentFileTests() => driver = new(files, Options);
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Frames_of_any_length_are_read_from_a_recycled_file()
     {
         AppendUntilPrepared(segment: 3);

@@ -6,6 +6,7 @@ namespace RxRaft.Tests;
 public sealed class SegmentReaderTests
 {
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Random_bytes_are_read_as_a_log_or_rejected_with_an_offset()
     {
         var (read, rejected) = StorageFuzz.Run(seed: 1, cases: 20_000);
