@@ -4,7 +4,7 @@ using System.Linq;
 using System.Reactive.Linq;
 using Microsoft.Extensions.DependencyInjection;
 using RxRaft.Testing;
-using static RxRaft.Hosting.Simulation.ServiceCluster;
+using static RxRaft.TestSupport.ServiceCluster;
 using Pages = System.Collections.Immutable.ImmutableList<string>;
 using PagesClient = RxRaft.IRaftClient<System.Collections.Immutable.ImmutableList<string>, int, int>;
 

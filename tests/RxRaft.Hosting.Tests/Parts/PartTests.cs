@@ -3,7 +3,7 @@ using System.Linq;
 using Microsoft.Extensions.DependencyInjection;
 using RxRaft.Coordination;
 using RxRaft.Testing;
-using static RxRaft.Hosting.Simulation.ServiceCluster;
+using static RxRaft.TestSupport.ServiceCluster;
 using CounterClient = RxRaft.IRaftClient<int, int, int>;
 using NotesClient = RxRaft.IRaftClient<string, string, string>;
 

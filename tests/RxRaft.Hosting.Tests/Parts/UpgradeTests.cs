@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Linq;
 using Microsoft.Extensions.DependencyInjection;
 using RxRaft.Coordination;
-using static RxRaft.Hosting.Simulation.ServiceCluster;
+using static RxRaft.TestSupport.ServiceCluster;
 using NamesClient = RxRaft.IRaftClient<string, string, int>;
 
 namespace RxRaft.Hosting.Parts;

@@ -12,7 +12,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Microsoft.Reactive.Testing;
 using RxRaft.Testing;
-using static RxRaft.Hosting.Simulation.ServiceCluster;
+using static RxRaft.TestSupport.ServiceCluster;
 
 namespace RxRaft.Hosting.Simulation;
 

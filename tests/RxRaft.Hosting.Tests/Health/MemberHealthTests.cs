@@ -4,9 +4,9 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Reactive.Testing;
 using RxRaft.Testing;
-using static RxRaft.Hosting.Simulation.ServiceCluster;
+using static RxRaft.TestSupport.ServiceCluster;
 
-namespace RxRaft.Hosting.Simulation;
+namespace RxRaft.Hosting;
 
 /// <summary>What operators learn about missing voters, and the transfers of hosts. The election timeouts are 150 to 300 ms.</summary>
 public sealed class MemberHealthTests : IDisposable

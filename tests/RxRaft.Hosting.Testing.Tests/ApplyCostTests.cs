@@ -1,7 +1,7 @@
 using System.Linq;
 using System.Threading.Tasks;
 using RxRaft.Testing;
-using static RxRaft.Hosting.Simulation.ServiceCluster;
+using static RxRaft.TestSupport.ServiceCluster;
 
 namespace RxRaft.Hosting.Simulation;
 

@@ -8,7 +8,7 @@ using System.Threading.Channels;
 using System.Threading.Tasks;
 using Microsoft.Reactive.Testing;
 using RxRaft.Testing;
-using static RxRaft.Hosting.Simulation.ServiceCluster;
+using static RxRaft.TestSupport.ServiceCluster;
 
 namespace RxRaft.Hosting.Simulation;
 

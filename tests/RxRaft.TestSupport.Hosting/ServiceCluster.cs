@@ -7,10 +7,10 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using RxRaft.Testing;
 
-namespace RxRaft.Hosting.Simulation;
+namespace RxRaft.TestSupport;
 
 /// <summary>A simulated cluster with a replicated counter, whose services are functions of the test that write notes.</summary>
-internal sealed class ServiceCluster : VirtualCluster
+public sealed class ServiceCluster : VirtualCluster
 {
     public static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
     public static readonly NodeId S1 = new(1), S2 = new(2), S3 = new(3);
@@ -65,7 +65,7 @@ internal sealed class ServiceCluster : VirtualCluster
 }
 
 /// <summary>What a service of a <see cref="ServiceCluster"/> would inject.</summary>
-internal sealed record ServiceContext(ServiceCluster Test, NodeId Id, IServiceProvider Services, CancellationToken Stop)
+public sealed record ServiceContext(ServiceCluster Test, NodeId Id, IServiceProvider Services, CancellationToken Stop)
 {
     public TimeProvider Time { get; } = Services.GetRequiredService<TimeProvider>();
 
