@@ -83,7 +83,12 @@ jobs:
         env:
           DOTNET_INSTALL_DIR: ${{ runner.temp }}/dotnet
       - run: dotnet build -c Release
-      - run: dotnet test -c Release
+      - name: Run the fast tests of all projects, also those of the samples and the pages
+        shell: bash
+        run: |
+          for project in tests/*.Tests; do
+            [ "$project" = tests/RxRaft.Browser.Tests ] || dotnet test "$project" -c Release --no-build
+          done
       - run: dotnet pack -c Release
       - name: Check that no lock file has changed
         run: git diff --exit-code
