@@ -29,6 +29,30 @@ public sealed class FaultTests
     }
 
     [Fact]
+    public void Outdated_disk_starts_a_host_on_an_old_image()
+    {
+        var trace = new List<string>();
+
+        Swarm.Evaluate(seed: 1, swarm => swarm.WithCounter(nodes: 3).With(Faults.OutdatedDisk), trace.Add);
+
+        Assert.Contains(trace, line => line.Contains("starts on an old image of its disk", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void Timeout_change_reaches_the_nodes_of_hosts()
+    {
+        var timeouts = new List<TimeSpan>();
+
+        Swarm.Run(seed: 1, swarm => swarm.WithCounter().With(Faults.TimeoutChange).WithRequests(services =>
+        {
+            timeouts.Add(services.GetRequiredService<RaftNode>().State.Options.MinElectionTimeout);
+            return IncrementAsync(services);
+        }));
+
+        Assert.True(timeouts[^1] < timeouts[0]);
+    }
+
+    [Fact]
     public void Burst_lasts_while_its_requests_get_answers() => Swarm.Run(seed: 2, swarm =>
     {
         var queue = Task.CompletedTask;

@@ -14,6 +14,7 @@ public sealed class ShrinkerTests
     public void Defect_1_accepting_stale_vote_requests_is_shrunk() =>
         AssertShrinks(Defects.AcceptStaleVoteRequests, "Terms never decrease", maxEvents: 25);
 
+    /// <remarks>The runs from the first two seeds shrink only to 25 events.</remarks>
     [Fact]
     public void Defect_2_append_without_consistency_check_is_shrunk() => AssertShrinks(
         Defects.SkipConsistencyCheck, "Durable before sent", maxEvents: 22, DefectTests.InitializeDifferentLogs, firstSeed: 3);

@@ -48,7 +48,7 @@ internal static class Campaign
     public static FaultInjector InjectFaults(SimulatedCluster cluster)
     {
         var injector = new FaultInjector(cluster.Start(), new SeededRandom(cluster.Seed).Fork(), FaultSet.Basic);
-        injector.Inject(faultCount: 100);
+        injector.Inject(stepCount: 100);
         return injector;
     }
 

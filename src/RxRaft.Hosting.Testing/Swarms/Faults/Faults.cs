@@ -231,6 +231,7 @@ public static class Faults
         new("detached disks", DeploymentFaults.DetachDisks) { IsProcedure = true, IsPossible = HasThreeNodes };
 
     /// <summary>A <see cref="LostDisk"/> is replaced by an old image of itself, which the other nodes must reject.</summary>
+    /// <remarks>If they could not detect the image, the disk is blank instead. To keep all disks, leave out both faults.</remarks>
     public static Fault OutdatedDisk { get; } = new("outdated disk", incident => Disasters.LoseDisk(incident, restoresImage: true))
     {
         IsProcedure = true,

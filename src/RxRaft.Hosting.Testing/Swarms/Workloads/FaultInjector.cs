@@ -71,10 +71,9 @@ internal sealed class FaultInjector : IFaultRun
     public bool HasDamagedSnapshot => nodes.Members.Exists(node => node.Storage.IsSnapshotDamaged);
 
     /// <summary>Runs the cluster for steps of 20-300 ms. Most begin with a fault, and have a request of the operator.</summary>
-    /// <param name="faultCount">The number of steps.</param>
-    public void Inject(int faultCount)
+    public void Inject(int stepCount)
     {
-        for (var step = 0; step < faultCount; step++)
+        for (var step = 0; step < stepCount; step++)
         {
             if (choices is [] || !random.NextBool(FaultProbability)) RunStep();
             else Play(PlannedFault.Draw(random, choices, choice => choice.Weight));
@@ -119,14 +118,14 @@ internal sealed class FaultInjector : IFaultRun
         for (var remaining = 1 + random.NextInt(choice.MaxRepetitions); remaining > 0; remaining--)
         {
             var first = random.NextBool(choice.LeaderProbability) ? nodes.Leader : nodes.Members[random.NextInt(nodes.Members.Count)];
-            if (first is not null) BeginAround(first, choice);
-            RunStep();
+            if (first is not null) BeginAtNodes(first, choice);
+            RunStep(isRequestUrgent: choice.NeedsLease);
         }
     }
 
     private bool HasLease() => cluster.Leader.Exists(leader => cluster.GetState(leader).LeaseEnd.IsSome);
 
-    private void BeginAround(SwarmProcess first, Choice choice)
+    private void BeginAtNodes(SwarmProcess first, Choice choice)
     {
         var (isLeader, share) = (first == nodes.Leader, choice.Shares[random.NextInt(choice.Shares.Count)]);
         var duration = random.NextBetween(TimeSpan.Zero, TimeSpan.FromSeconds(choice.MaxSeconds));
@@ -134,13 +133,15 @@ internal sealed class FaultInjector : IFaultRun
         if (isLeader && random.NextBool(0.5)) Wait(choice.Delay);
     }
 
-    private void RunStep()
+    /// <param name="isRequestUrgent">Whether the operator surely acts, and early: while the lease of a leader still lasts.</param>
+    private void RunStep(bool isRequestUrgent = false)
     {
         var length = random.NextBetween(MinStep, MaxStep);
-        var beforeRequests = random.NextBool(0.5) ? TimeSpan.Zero : random.NextBetween(TimeSpan.Zero, length);
+        var latest = isRequestUrgent ? length / 3 : length;
+        var beforeRequests = random.NextBool(0.5) ? TimeSpan.Zero : random.NextBetween(TimeSpan.Zero, latest);
         Wait(beforeRequests);
         var request = random.NextBool(0.2) ? Faults.LeadershipTransfer : Faults.MemberChange;
-        if (random.NextBool(0.7) && kinds.Has(request)) Perform(request);
+        if (random.NextBool(isRequestUrgent ? 1 : 0.7) && kinds.Has(request)) Perform(request);
         if (random.NextBool(0.5)) hastyOperator.Recovery.ContinueRecovery();
         Wait(length - beforeRequests);
     }

@@ -7,13 +7,13 @@ namespace RxRaft.Testing;
 /// <summary>The plan of one run of a <see cref="WorkloadSwarm{TState, TCommand, TResult}"/>. It is derived from a seed.</summary>
 /// <param name="Options">The cluster with its settings, and the faults of network, storage and clocks.</param>
 /// <param name="Kinds">The kinds of faults to inject.</param>
-/// <param name="FaultCount">The number of faults to inject.</param>
+/// <param name="StepCount">The number of steps, most of which begin with a fault.</param>
 /// <param name="ClientCount">The number of clients.</param>
 /// <remarks>
 /// Groce et al., <i>Swarm Testing</i>, 2012: runs that each omit some kinds of faults find more defects than runs that all
 /// have a little of every kind.
 /// </remarks>
-internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultSet Kinds, int FaultCount, int ClientCount)
+internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultSet Kinds, int StepCount, int ClientCount)
 {
     private static readonly int DefaultMaxSessions = Limits.Default.MaxSessions;
     private static readonly Seq<int> ClusterSizes = Seq(3, 5, 3, 5, 4, 7, 2, 6, 1);
@@ -64,8 +64,8 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultSet Kinds
             },
             CustomizeProtocol = ChooseProtocolCustomization(seed),
         };
-        var (faultCount, clientCount) = (6 + random.NextInt(15), 1 + random.NextInt(6));
-        var plan = new SwarmPlan(options, kinds.With(Faults.LostDisk, random.NextBool(0.25)), faultCount, clientCount)
+        var (stepCount, clientCount) = (6 + random.NextInt(15), 1 + random.NextInt(6));
+        var plan = new SwarmPlan(options, kinds.With(Faults.LostDisk, random.NextBool(0.25)), stepCount, clientCount)
         {
             HasStreams = new SeededRandom(seed ^ 0x57E4A).NextBool(0.25),
         };
@@ -81,7 +81,7 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultSet Kinds
     }
 
     /// <summary>
-    /// Returns the plan in one line, such as <c>5 nodes, 2 new members, 4 clients; 12 faults (crash, pause); ...</c>.
+    /// Returns the plan in one line, such as <c>5 nodes, 2 new members, 4 clients; 12 steps with faults (crash, pause); ...</c>.
     /// </summary>
     public override string ToString()
     {
@@ -90,7 +90,7 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultSet Kinds
         var hasUniformLimits = Options.Configuration.MemberSet.ForAll(node => Options.CustomizeProtocol(node, settings) == settings);
         return TextFormat.Invariant(
             $"{Options.Configuration.Members.Count} nodes, {Options.NewMembers.Count} new members, {ClientCount} clients; ")
-            + TextFormat.Invariant($"{FaultCount} faults ({Kinds}); ")
+            + TextFormat.Invariant($"{StepCount} steps with faults ({Kinds}); ")
             + TextFormat.Invariant($"network latency up to {network.MaxLatency.TotalMilliseconds:0} ms, ")
             + TextFormat.Invariant($"loss {network.LossProbability:0.00}, duplicates {network.DuplicationProbability:0.00}, ")
             + TextFormat.Invariant($"reordered {network.ReorderingProbability:0.00}; ")

@@ -164,7 +164,7 @@ internal sealed record WorkloadSwarm<TState, TCommand, TResult>(WorkloadDefiniti
             if (plan.HasStreams) workload.StartStreams();
             workload.StartClients(plan.ClientCount);
             for (var i = 0; i < plan.SubscriberCount; i++) feedCheck.AddSubscriber();
-            faultInjector.Inject(plan.FaultCount);
+            faultInjector.Inject(plan.StepCount);
             faultInjector.StopFaults();
             faultInjector.RecoverLostStorage(plan.RecoveryTimeout);
             if (plan.SerializerLossProbability == 0)        // otherwise any number of dry runs and snapshots may fail in a row

@@ -73,7 +73,7 @@ public abstract class ChurnCampaign
             var workload = new Workload<StringMap, KeyValueCommand, Option<string>>(store, WorkloadDefinitions.KeyValue, random)
                 .StartClients(4);
 
-            faultInjector.Inject(faultCount: 12);
+            faultInjector.Inject(stepCount: 12);
             faultInjector.StopFaults();
             WaitForCommit(store);
             workload.StopClients();

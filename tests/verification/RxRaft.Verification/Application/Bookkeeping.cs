@@ -36,7 +36,7 @@ internal sealed class Bookkeeping(Shop shop)
     private readonly List<Job> removers = [];
 
     /// <summary>The records that have come during a removal. Its answer tells whether they continue the earlier ones.</summary>
-    private readonly Queue<JobRecord> heldRecords = [];
+    private readonly Queue<(JobRecord Record, DateTimeOffset SeenAt)> heldRecords = [];
 
     private bool mayBePaused;
     private int removals;
@@ -131,8 +131,13 @@ internal sealed class Bookkeeping(Shop shop)
 
     private void OnRecord(JobRecord record, DateTimeOffset now)
     {
-        heldRecords.Enqueue(record);
-        while (!IsRemovalPending && heldRecords.TryDequeue(out var held)) CheckRecord(held, now);
+        heldRecords.Enqueue((record, now));
+        CheckHeldRecords();
+    }
+
+    private void CheckHeldRecords()
+    {
+        while (!IsRemovalPending && heldRecords.TryDequeue(out var held)) CheckRecord(held.Record, held.SeenAt);
     }
 
     /// <summary>Each occurrence ends in exactly one recorded way, and that agrees with what the job has really done.</summary>
@@ -213,6 +218,7 @@ internal sealed class Bookkeeping(Shop shop)
         {
             removers.Remove(job);
             if (!isRefused) removals++;
+            CheckHeldRecords();
         }
     }
 

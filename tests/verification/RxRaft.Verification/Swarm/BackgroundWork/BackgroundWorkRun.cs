@@ -84,9 +84,9 @@ internal sealed class BackgroundWorkRun
         using var cluster = CreateCluster(plan.Options);
         var faults = new FaultInjector(cluster.Start(), random, plan.Kinds);
         StartClients(cluster);
-        faults.Inject(plan.FaultCount / 2);
+        faults.Inject(plan.StepCount / 2);
         var backup = cluster.BackUpStorage(Choose(cluster));
-        faults.Inject(plan.FaultCount - plan.FaultCount / 2);
+        faults.Inject(plan.StepCount - plan.StepCount / 2);
         faults.StopFaults();
         faults.RecoverLostStorage(RecoveryTimeout);
         RequireAllDone(cluster);
@@ -108,7 +108,7 @@ internal sealed class BackgroundWorkRun
             cluster.Start(), random, FaultSet.Basic.With(Faults.Pause).With(Faults.LeadershipTransfer).With(Faults.Suspend));
         StartClients(cluster);
         cluster.RunFor(random.NextBetween(TimeSpan.Zero, TimeSpan.FromSeconds(2)));
-        faults.Inject(plan.FaultCount / 2);
+        faults.Inject(plan.StepCount / 2);
         faults.StopFaults();
         outbox.MustBePaused = false;
         for (var end = cluster.Now + RecoveryTimeout; isClone && cluster.Now < end; cluster.RunFor(TimeSpan.FromMilliseconds(100)))
