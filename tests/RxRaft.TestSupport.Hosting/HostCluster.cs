@@ -17,8 +17,8 @@ using static RxRaft.TestSupport.Waits;
 
 namespace RxRaft.TestSupport;
 
-/// <summary>Real hosts in this process, connected over loopback. A topic with a domain of its own derives from it.</summary>
-/// <remarks>An option is written as <c>Name=value</c>, without its section <c>Raft</c>. Of two values, the later one counts.</remarks>
+/// <summary>Real hosts in this process, connected over loopback. Tests with their own helpers derive from it.</summary>
+/// <remarks>An option is written as <c>Name=value</c>, without its section <c>Raft</c>. If it is given twice, the last wins.</remarks>
 public class HostCluster : IAsyncDisposable
 {
     public static readonly NodeId S1 = new(1), S2 = new(2), S3 = new(3), S4 = new(4), S5 = new(5);
@@ -29,7 +29,7 @@ public class HostCluster : IAsyncDisposable
     private readonly List<IHost> hosts = [];
 
     /// <summary>Creates a cluster in which no host is built yet.</summary>
-    /// <param name="count">The number of the first members.</param>
+    /// <param name="count">The number of the initial members.</param>
     /// <param name="register">Default: a node without a state machine.</param>
     public HostCluster(int count, Action<HostApplicationBuilder, IConfiguration>? register = null)
     {
@@ -40,7 +40,7 @@ public class HostCluster : IAsyncDisposable
         Options["MinElectionTimeout"] = count == 1 ? "00:00:00.050" : "00:00:01";
     }
 
-    /// <summary>The first members: S1, S2 and so on.</summary>
+    /// <summary>The initial members: S1, S2 and so on.</summary>
     public NodeId[] Ids { get; }
 
     /// <summary>The nodes that have a host now.</summary>
@@ -80,7 +80,7 @@ public class HostCluster : IAsyncDisposable
         return cluster;
     }
 
-    /// <summary>Returns the address at which a node listens. Also a node that is no member yet has one.</summary>
+    /// <summary>Returns the address at which a node listens. A node that is not yet a member also has one.</summary>
     public string GetAddress(NodeId id) => $"{addresses.GetOrAdd(id, _ => FreePorts.GetEndPoint())}";
 
     /// <summary>Returns a path in the temporary directory of the cluster. A <see cref="NodeId"/> gives the data directory.</summary>
@@ -101,7 +101,7 @@ public class HostCluster : IAsyncDisposable
         .. Options.Select(option => $"{option.Key}={option.Value}"), .. options,
     ]);
 
-    /// <summary>Returns the command line of a remote client of the first members.</summary>
+    /// <summary>Returns the command line of a remote client of the initial members.</summary>
     public string[] GetClientArguments(params string[] options) => ToArguments(
     [
         .. Ids.Select((id, index) => $"Addresses:{index}={GetAddress(id)}"),
@@ -118,7 +118,7 @@ public class HostCluster : IAsyncDisposable
         foreach (var id in ids) await Start(id, options: []);
     }
 
-    /// <summary>Starts the first members.</summary>
+    /// <summary>Starts the initial members.</summary>
     public virtual async Task StartAll(params string[] options)
     {
         foreach (var id in Ids) await Start(id, options);

@@ -9,7 +9,7 @@ namespace RxRaft.TestSupport;
 /// <summary>A <see cref="VirtualCluster"/> whose tests call the nodes of one state machine directly.</summary>
 public class VirtualCluster<TState, TCommand, TResult> : VirtualCluster
 {
-    /// <summary>Starts the first members without hosts, and waits for nothing. All nodes must apply the same states.</summary>
+    /// <summary>Starts the initial members without hosts, and waits for nothing. All nodes must apply the same states.</summary>
     /// <param name="stateComparer">By default the states are compared by value.</param>
     public VirtualCluster(
         SimulatedClusterOptions options, IStateMachine<TState, TCommand, TResult> stateMachine,

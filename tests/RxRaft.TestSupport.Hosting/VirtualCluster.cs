@@ -9,7 +9,7 @@ using RxRaft.Testing;
 
 namespace RxRaft.TestSupport;
 
-/// <summary>The fixture for a cluster in virtual time. A topic with a domain of its own derives from it.</summary>
+/// <summary>The fixture for a cluster in virtual time. Tests with their own helpers derive from it.</summary>
 public class VirtualCluster : IDisposable
 {
     private readonly Dictionary<NodeId, Action<IServiceCollection>> programs = [];
@@ -46,7 +46,7 @@ public class VirtualCluster : IDisposable
 
     public static SimulatedClusterOptions Defaults => SimulatedClusterOptions.Create(nodes: 3, seed: 1);
 
-    /// <summary>The limit of a wait that names none.</summary>
+    /// <summary>The default timeout of a wait.</summary>
     protected double MaxWaitSeconds { get; init; } = 10;
 
     /// <summary>Returns the comparer for a test in which the states of the nodes differ on purpose.</summary>
@@ -103,7 +103,7 @@ public class VirtualCluster : IDisposable
 
     public void Advance(double seconds) => Cluster.RunFor(TimeSpan.FromSeconds(seconds));
 
-    /// <summary>Advances a time in which a node must halt. Afterwards the simulator reports that at each other way to advance.</summary>
+    /// <summary>Advances the time, and requires that a node has halted. After a halt, all other ways to advance throw.</summary>
     public void AdvanceThroughHalt(double seconds)
     {
         try

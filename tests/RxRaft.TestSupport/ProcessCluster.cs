@@ -8,8 +8,8 @@ using CliWrap;
 
 namespace RxRaft.TestSupport;
 
-/// <summary>Nodes in processes of their own, with their ports, directories and logs. A class for one program derives from it.</summary>
-/// <remarks>A node is named by any value whose text is a relative path, usually by its number.</remarks>
+/// <summary>Nodes in processes of their own, with their ports, directories and logs. Derive a class for each program.</summary>
+/// <remarks>The name of a node is any value, usually its number. Its text must be a valid relative path.</remarks>
 public class ProcessCluster : IDisposable
 {
     private readonly ConcurrentDictionary<string, ImmutableList<TestProcess>> runs = [];

@@ -13,7 +13,7 @@ public static class Waits
     public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
     /// <summary>
-    /// Where a test continues after an event of a node. On the thread of the node it could not wait until the node has stopped.
+    /// Where a test continues after an event of a node. On the node's own thread, a wait for the node to stop would deadlock.
     /// </summary>
     public static readonly IScheduler ContinuationScheduler = TaskPoolScheduler.Default;
 
@@ -36,7 +36,7 @@ public static class Waits
         {
             if (clock.Elapsed > (limit ?? MaxWait)) throw new TimeoutException($"Not within {limit ?? MaxWait}: {description}");
 
-            // A short wait ends soon after its condition, and a long one leaves the processor to the nodes.
+            // It polls often at first, and less often later, to leave the processor to the nodes.
             timer.Period = TimeSpan.FromMilliseconds(Math.Clamp(clock.ElapsedMilliseconds / 20, MinPollMilliseconds, MaxPollMilliseconds));
             await timer.WaitForNextTickAsync();
         }
