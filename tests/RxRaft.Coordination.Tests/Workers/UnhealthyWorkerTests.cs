@@ -157,6 +157,7 @@ public sealed class UnhealthyWorkerTests : IDisposable
 
     [Theory]
     [InlineData(12), InlineData(13), InlineData(14)]
+    [Trait(Category.Name, Category.Slow)]
     public void Partition_that_fails_everywhere_moves_no_other_and_raises_the_alarm(int partitions)
     {
         fleet.Behave = run => run.Partition == 5 ? throw new FormatException() : null;

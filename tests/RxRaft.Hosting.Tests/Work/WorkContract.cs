@@ -139,6 +139,7 @@ public abstract class TaskContract : WorkContract
     }
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Progress_timeout_continues_after_the_work_has_returned()
     {
         ProgressTimeout = TimeSpan.FromSeconds(20);
@@ -226,6 +227,7 @@ public abstract class WorkContract : IDisposable
 
     [Theory]
     [InlineData(0, false), InlineData(100, false), InlineData(0, true)]
+    [Trait(Category.Name, Category.Slow)]
     public void Work_that_keeps_failing_has_an_alarm_until_it_makes_progress(int secondsPerRun, bool reportsProgress)
     {
         var isBroken = true;

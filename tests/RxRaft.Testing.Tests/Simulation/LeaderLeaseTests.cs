@@ -10,6 +10,7 @@ namespace RxRaft.Tests;
 public sealed class LeaderLeaseTests
 {
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Leader_work_is_cancelled_before_an_ordinary_election_ends()
     {
         var terms = 0;

@@ -3,6 +3,7 @@ namespace RxRaft.Tests;
 public sealed class RandomFaultTests
 {
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Cluster_stays_safe_during_random_faults_and_elects_a_leader_afterwards()
     {
         var elections = 0UL;

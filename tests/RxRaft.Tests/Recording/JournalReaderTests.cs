@@ -14,6 +14,7 @@ public sealed class JournalReaderTests
     private readonly SimulatedFileSystem files = new();
 
     [Fact]
+    [Trait(Category.Name, Category.Slow)]
     public void Every_input_is_read_as_it_was_written() => GeneratedInputs.Any.Array[1, 5].Sample(inputs =>
     {
         var buffer = new SendBuffer();

@@ -16,6 +16,7 @@ public sealed class DrainTests
     [Theory]
     [InlineData("stop", "drained"), InlineData("cut", "cancelled"), InlineData("revoke", "cancelled")]
     [InlineData("stop, cut", "cancelled"), InlineData("stop, revoke", "cancelled")]
+    [Trait(Category.Name, Category.Slow)]
     public void Restartable_service_ends_before_its_successor_starts(string faults, string expected)
     {
         using var fleet = new WorkerFleet();

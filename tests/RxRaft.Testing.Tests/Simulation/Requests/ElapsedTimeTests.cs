@@ -22,6 +22,7 @@ public sealed class ElapsedTimeTests
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
+    [Trait(Category.Name, Category.Slow)]
     public void Clock_neither_goes_back_nor_runs_ahead_through_faults(ulong seed)
     {
         using var cluster = Accounts.Start(new Clock(), seed % 2 == 0 ? Accounts.FrequentSnapshots : null, seed: seed);
