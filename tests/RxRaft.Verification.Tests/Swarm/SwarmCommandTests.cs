@@ -134,8 +134,7 @@ public sealed class SwarmCommandTests
         using var output = new StringWriter { NewLine = "\n" };
         SimulationReport.WriteSummary(output, SimulationSummary.Empty with { CompletedRuns = 7 }, runCount: 100, "seeds", wasStopped: true);
 
-        Assert.StartsWith("7 of 100 seeds in 0.", output.ToString(), StringComparison.Ordinal);
-        Assert.Contains(", then stopped: ", output.ToString(), StringComparison.Ordinal);
+        Assert.Matches(@"\n7 of 100 seeds in 0\..*, then stopped: .*\n\z", output.ToString());
     }
 
     [Fact]

@@ -53,6 +53,12 @@ internal static class SimulationReport
     /// <param name="wasStopped">Whether the runs were stopped early.</param>
     public static void WriteSummary(TextWriter output, SimulationSummary summary, ulong runCount, string unit, bool wasStopped)
     {
+        var reasons = summary.Reasons.Occurred;
+        output.WriteLine(Invariant($"Branches taken: {reasons.Count} of {ReasonCounts.AllNames.Count}"));
+        foreach (var (name, count) in reasons) output.WriteLine(Invariant($"  {count,12} {name}"));
+        var neverTaken = summary.Reasons.NeverOccurred;
+        output.WriteLine($"Never taken: {(neverTaken.IsEmpty ? "none" : string.Join(", ", neverTaken))}");
+
         var seconds = Math.Max(0.001, summary.Elapsed.TotalSeconds);
         output.WriteLine(
             Invariant($"{summary.CompletedRuns} of {runCount} {unit} in {summary.Elapsed.TotalSeconds:0.0} s")
@@ -60,12 +66,6 @@ internal static class SimulationReport
             + Invariant($": {summary.CompletedRuns / seconds:0.0} per second, {summary.VirtualTime.TotalHours:0.00} h of virtual time, ")
             + Invariant($"{summary.Failures.Count} failed")
             + (summary.Failures.IsEmpty ? "" : $" (seeds {string.Join(' ', summary.Failures.Map(run => run.Seed).Distinct().Order())})"));
-
-        var reasons = summary.Reasons.Occurred;
-        output.WriteLine(Invariant($"Branches taken: {reasons.Count} of {ReasonCounts.AllNames.Count}"));
-        foreach (var (name, count) in reasons) output.WriteLine(Invariant($"  {count,12} {name}"));
-        var neverTaken = summary.Reasons.NeverOccurred;
-        output.WriteLine($"Never taken: {(neverTaken.IsEmpty ? "none" : string.Join(", ", neverTaken))}");
     }
 
     private static void WriteFailureFile(TextWriter output, SimulationResult result) =>
