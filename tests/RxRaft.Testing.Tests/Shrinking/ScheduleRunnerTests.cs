@@ -98,6 +98,19 @@ public sealed class ScheduleRunnerTests
             new Shrinker(() => Raft.Step) { FinalCheck = RunCheck.ForLiveness(TimeSpan.FromSeconds(20)) }.FindViolatedProperty(part));
     }
 
+    /// <summary>No correct algorithm founds a cluster from such lists, so the shrinker must not take that for the failure.</summary>
+    [Fact]
+    public void Blank_nodes_with_different_lists_of_members_need_not_recover()
+    {
+        var (run, _) = Record(nodes: 2, seed: 7, cluster => cluster.Start(), ClusterOrigin.Blank);
+        var starts = run.Events.OfType<ScheduleEvent.NodeStart>().ToList();
+        var larger = new ClusterConfiguration.Simple(starts[1].ListedMembers.MemberSet.Add(new(3)), default);
+        var part = run with { Events = Prelude.Seq<ScheduleEvent>(starts[0], starts[1] with { ListedMembers = larger }) };
+
+        var shrinker = new Shrinker(() => Raft.Step) { FinalCheck = RunCheck.ForLiveness(TimeSpan.FromSeconds(20)) };
+        Assert.Equal(Option<string>.None, shrinker.FindViolatedProperty(part));
+    }
+
     /// <summary>
     /// The last write of S1 is durable, but S1 is notified only before its next event, which follows the start of S2. The answer to
     /// the client then belongs to S1.
@@ -157,10 +170,11 @@ public sealed class ScheduleRunnerTests
     }
 
     /// <summary>Runs a scenario, and returns the recorded run and a description of each step that had reasons.</summary>
-    private static (RecordedRun Run, List<string> Steps) Record(int nodes, ulong seed, Action<SimulatedCluster> scenario)
+    private static (RecordedRun Run, List<string> Steps) Record(
+        int nodes, ulong seed, Action<SimulatedCluster> scenario, ClusterOrigin origin = ClusterOrigin.Bootstrapped)
     {
         var (recorder, steps) = (new RunRecorder(), new List<string>());
-        var options = SimulatedClusterOptions.Create(nodes, seed) with { Step = recorder.WrapAlgorithm(Raft.Step) };
+        var options = SimulatedClusterOptions.Create(nodes, seed) with { Origin = origin, Step = recorder.WrapAlgorithm(Raft.Step) };
         using var cluster = new SimulatedCluster(options, new HistoricalScheduler());
         recorder.Attach(cluster);
         using var subscription = cluster.Events.Subscribe(currentEvent =>
