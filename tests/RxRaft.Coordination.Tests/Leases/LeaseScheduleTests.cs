@@ -236,6 +236,16 @@ public sealed class LeaseScheduleTests
         Assert.Equal([2, 4], GetLost(Assert.Single(effects)));
     }
 
+    [Fact]
+    public void Acknowledged_token_from_a_lost_history_ends_the_lease()
+    {
+        run.Given(new Acknowledged(2, Token: 9));
+
+        var effects = run.When(Reply(sent: 0, new() { Gaps = Prelude.Array(new TokenGap(After: 8, Last: 5_000)) }));
+
+        Assert.Equal([2], GetLost(Assert.Single(effects)));
+    }
+
     private static MonotonicTime At(double time) => new(TimeSpan.FromMilliseconds(time));
 
     private static Renewed Reply(double sent, LeaseResult? result = null) => new(Lease: 1, At(sent), result ?? LeaseResult.Done);

@@ -246,6 +246,14 @@ public sealed class LeaseTests
     }
 
     [Fact]
+    public void Restored_lease_stays_for_one_lifetime()
+    {
+        var restored = Held.ApplyRestore(new() { ElapsedTime = Seconds(100) }).Entries[Id];
+
+        Assert.Equal((true, Seconds(110)), (restored.IsRevoked, restored.Deadline));
+    }
+
+    [Fact]
     public void Invalid_option_is_refused_with_its_range()
     {
         Assert.Contains("1 s and 1 h", Assert.Throws<ArgumentException>(() => new LeaseOptions { Lifetime = Seconds(0.5) }).Message);

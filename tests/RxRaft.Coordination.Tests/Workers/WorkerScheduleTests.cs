@@ -96,6 +96,15 @@ public sealed class WorkerScheduleTests
     }
 
     [Fact]
+    public void Failed_observation_is_logged_only_for_the_current_lease()
+    {
+        run.Given(new LeaseLost(1, "test"), new LeaseHeld(2, Lease));
+
+        Assert.Empty(run.When(new ObservationFailed(1, Timeout)));
+        Assert.Equal([new WorkerEffect.Log(WorkerNotice.JoinDelayed, Group: "", "timed out")], run.When(new ObservationFailed(2, Timeout)));
+    }
+
+    [Fact]
     public void Inputs_of_an_earlier_lease_start_nothing()
     {
         run.Given(new LeaseLost(1, "test"), new LeaseHeld(2, Lease), new Assigned(2, []));

@@ -80,6 +80,33 @@ public sealed class WorkerStateMachineTests
     }
 
     /// <remarks>KAFKA-12984: an outdated claim of a member must not count.</remarks>
+    [Theory]
+    [InlineData(2, 3), InlineData(3, 2)]
+    public void Work_of_a_dead_member_goes_to_one_that_has_outlasted_a_lease(int proven, int newcomer)
+    {
+        partitions = 1;
+        Join(1);
+        Join(proven);
+        Wait(seconds: 1);
+        Join(newcomer);
+
+        Kill(1);
+
+        Assert.Equal(GetKey(proven).Id, Group.Records[0].Home);
+    }
+
+    [Fact]
+    public void Number_of_partitions_is_forgotten_with_the_last_member_that_asks_for_it()
+    {
+        Join(1);
+        Report(2, CreateMember(2) with { Partitions = 7 });
+        Assert.Equal(1, Group.Votes[7].All);
+
+        Kill(2);
+
+        Assert.Equal([4], Group.Votes.Keys);
+    }
+
     [Fact]
     public void Late_report_changes_nothing()
     {
@@ -283,6 +310,22 @@ public sealed class WorkerStateMachineTests
         string GetRefusal(params MemberReport[] members) => Assert.Single(Report(1, members).Refusals).Problem;
 
         MemberReport CreateIn(string group, int member) => new(GetKey(member) with { Group = group }, "", Partitions: 2, HasWork: true);
+    }
+
+    [Fact]
+    public void Group_may_have_4096_partitions()
+    {
+        Assert.True(WorkerStateMachine.FindProblem("g", partitions: 4_096, value: "").IsNone);
+        Assert.True(WorkerStateMachine.FindProblem("g", partitions: 4_097, value: "").IsSome);
+    }
+
+    [Fact]
+    public void Member_that_adds_no_partitions_joins_although_there_are_too_many()
+    {
+        Join(1);
+        machine = new(new(Groups: 1, MembersPerGroup: 8, Partitions: 2));
+
+        Assert.Empty(Join(2).Refusals);
     }
 
     [Fact]
