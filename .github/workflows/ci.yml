@@ -83,11 +83,12 @@ jobs:
         env:
           DOTNET_INSTALL_DIR: ${{ runner.temp }}/dotnet
       - run: dotnet build -c Release
-      - name: Run the fast tests of all projects, also those of the samples and the pages
+      - name: Run the fast and the integration tests of all projects, also those of the samples and the pages
         shell: bash
         run: |
           for project in tests/*.Tests; do
-            [ "$project" = tests/RxRaft.Browser.Tests ] || dotnet test "$project" -c Release --no-build
+            [ "$project" = tests/RxRaft.Browser.Tests ] ||
+              dotnet test "$project" -c Release --no-build --filter 'Category!=Slow&Category!=Redis&Category!=Postgres'
           done
       - run: dotnet pack -c Release
       - name: Check that no lock file has changed

@@ -10,6 +10,7 @@ using static RxRaft.DistributedLock.SimulatedLocks;
 namespace RxRaft.DistributedLock;
 
 /// <summary>Failures of holders, connections and nodes. In all of them, the simulation checks that no lock is freed too early.</summary>
+[Trait(Category.Name, Category.Integration)]
 public sealed class FailureTests
 {
     [Theory]

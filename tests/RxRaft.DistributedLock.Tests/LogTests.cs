@@ -9,6 +9,7 @@ using static RxRaft.DistributedLock.SimulatedLocks;
 namespace RxRaft.DistributedLock;
 
 /// <summary>What the logs of all processes say about holders and waiters.</summary>
+[Trait(Category.Name, Category.Integration)]
 public sealed class LogTests : IDisposable
 {
     private readonly List<string> messages = [];

@@ -6,6 +6,7 @@ using static RxRaft.DistributedLock.SimulatedLocks;
 namespace RxRaft.DistributedLock;
 
 /// <summary>Locks beside more commands of the application than the cluster can apply, in virtual time.</summary>
+[Trait(Category.Name, Category.Integration)]
 public sealed class OverloadTests : IDisposable
 {
     private readonly SimulatedCluster cluster;

@@ -5,6 +5,7 @@ using static RxRaft.TestSupport.HostCluster;
 namespace RxRaft.DistributedLock;
 
 /// <summary>A real voter that loses its data while its clients keep running.</summary>
+[Trait(Category.Name, Category.Integration)]
 public sealed class ReplacedGroupTests : IAsyncLifetime
 {
     private static readonly TimeSpan Expiry = TimeSpan.FromSeconds(10);

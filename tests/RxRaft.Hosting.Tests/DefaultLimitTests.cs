@@ -11,6 +11,7 @@ using Item = RxRaft.FeedItem<int, int, int>;
 namespace RxRaft.Hosting;
 
 /// <summary>Runs three nodes at the sizes that the manual promises. Other tests check the same rules with small limits.</summary>
+[Trait(Category.Name, Category.Integration)]
 public sealed class DefaultLimitTests : IDisposable
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);

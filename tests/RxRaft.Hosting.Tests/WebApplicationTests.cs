@@ -9,6 +9,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace RxRaft.Hosting;
 
 /// <summary>What load balancers and clients see of nodes behind a real web server.</summary>
+[Trait(Category.Name, Category.Integration)]
 public sealed class WebApplicationTests
 {
     [Fact]

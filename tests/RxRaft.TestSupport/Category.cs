@@ -12,6 +12,12 @@ public static class Category
     /// <summary>Takes many seconds, mostly in other processes, in real time or with many seeds.</summary>
     public const string Slow = "Slow";
 
+    /// <summary>
+    /// A class whose tests each run whole hosts or real sockets, for up to a few seconds. Each feature keeps a class without this mark.
+    /// Unlike <see cref="Slow"/> tests, these also run on the other platforms and in the mutation tests.
+    /// </summary>
+    public const string Integration = "Integration";
+
     /// <summary>Needs the server of PostgreSQL and PgBouncer, as Debian installs them.</summary>
     public const string Postgres = "Postgres";
 

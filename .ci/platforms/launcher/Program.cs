@@ -1,6 +1,6 @@
 // Stands in for `dotnet` on a platform of which only the runtime packs are at hand.
 //   dotnet X.dll [ARGUMENTS]          runs a program that was built for any platform
-//   dotnet X.Tests.dll [PATTERN]      runs its xunit tests: the fast ones, or with RXRAFT_TESTS=all the slow ones too
+//   dotnet X.Tests.dll [PATTERN]      runs its xunit tests: the slow ones only with RXRAFT_TESTS=all
 using System.Reflection;
 using System.Runtime.InteropServices;
 using System.Runtime.Loader;

@@ -11,6 +11,7 @@ namespace RxRaft.Coordination;
 
 public sealed class SettingsAtNodeTests() : SettingsTests(isRemote: false);
 
+[Trait(Category.Name, Category.Integration)]
 public sealed class SettingsAtClientTests() : SettingsTests(isRemote: true);
 
 public abstract class SettingsTests : IDisposable

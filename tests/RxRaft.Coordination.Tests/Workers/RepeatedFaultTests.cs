@@ -5,6 +5,7 @@ using RxRaft.Testing;
 namespace RxRaft.Coordination;
 
 /// <summary>No verdict outlives its cause: earlier faults do not slow down the answer to the next one.</summary>
+[Trait(Category.Name, Category.Integration)]
 public sealed class RepeatedFaultTests : IDisposable
 {
     private readonly WorkerFleet fleet = new(nodes: 1);

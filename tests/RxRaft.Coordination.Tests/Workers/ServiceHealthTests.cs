@@ -10,6 +10,7 @@ using RxRaft.Testing;
 namespace RxRaft.Coordination;
 
 /// <summary>A service that catches its errors, as most real loops do, in replicas of which some cannot reach their database.</summary>
+[Trait(Category.Name, Category.Integration)]
 public sealed class ServiceHealthTests : IDisposable
 {
     private readonly WorkerFleet fleet = new();

@@ -10,6 +10,7 @@ using RxRaft.Testing;
 namespace RxRaft.Coordination;
 
 /// <summary>Work that fails or hangs, and workers that die. All options have their defaults.</summary>
+[Trait(Category.Name, Category.Integration)]
 public sealed class UnhealthyWorkerTests : IDisposable
 {
     private readonly WorkerFleet fleet = new();

@@ -7,6 +7,7 @@ using RxRaft.Testing;
 namespace RxRaft.Coordination;
 
 /// <summary>What workers cost a cluster, and what its upgrades and outages do to them. Leases last for 4 s.</summary>
+[Trait(Category.Name, Category.Integration)]
 public sealed class WorkerClusterTests
 {
     private readonly List<OwnedPartition> running = [];

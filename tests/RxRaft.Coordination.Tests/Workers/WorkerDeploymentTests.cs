@@ -6,6 +6,7 @@ using RxRaft.Testing;
 namespace RxRaft.Coordination;
 
 /// <summary>Workers while processes and nodes come, go or become unhealthy. All options have their defaults.</summary>
+[Trait(Category.Name, Category.Integration)]
 public sealed class WorkerDeploymentTests
 {
     [Fact]

@@ -10,6 +10,7 @@ using RxRaft.Testing;
 
 namespace RxRaft.Coordination;
 
+[Trait(Category.Name, Category.Integration)]
 public sealed class WorkerAtNodeTests() : WorkerTests(isRemote: false);
 
 public sealed class WorkerAtClientTests() : WorkerTests(isRemote: true);

@@ -7,6 +7,7 @@ using static RxRaft.Hosting.Swarms.CounterSwarm;
 
 namespace RxRaft.Hosting.Swarms;
 
+[Trait(Category.Name, Category.Integration)]
 public sealed class FaultTests
 {
     public static TheoryData<string> Survivable => [.. Faults.All.Select(fault => fault.Name)];

@@ -13,6 +13,7 @@ using static RxRaft.Hosting.Swarms.CounterSwarm;
 namespace RxRaft.Hosting.Swarms;
 
 /// <summary>A swarm makes the work run, targets it, and says what it has done.</summary>
+[Trait(Category.Name, Category.Integration)]
 public sealed class WorkTests
 {
     private const string Nightly = "0 3 * * *", ErrorRule = "no errors are logged while nothing fails";

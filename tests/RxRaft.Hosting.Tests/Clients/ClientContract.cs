@@ -230,4 +230,5 @@ public abstract class ClientContract : IDisposable
 
 public sealed class NodeClientContractTests() : ClientContract(isRemote: false);
 
+[Trait(Category.Name, Category.Integration)]
 public sealed class RemoteClientContractTests() : ClientContract(isRemote: true);

@@ -14,6 +14,7 @@ using RxRaft.Testing;
 
 namespace RxRaft.Client;
 
+[Trait(Category.Name, Category.Integration)]
 public sealed class ClientTlsTests
 {
     private static readonly X509Certificate2 Ours = CreateAuthority("ours"), Theirs = CreateAuthority("theirs");

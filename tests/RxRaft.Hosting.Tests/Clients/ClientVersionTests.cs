@@ -9,6 +9,7 @@ using RxRaft.Hosting;
 namespace RxRaft.Client;
 
 /// <summary>Clients that are older or newer than the nodes.</summary>
+[Trait(Category.Name, Category.Integration)]
 public sealed class ClientVersionTests : IAsyncLifetime
 {
     private static readonly NodeId S1 = new(1);

@@ -10,6 +10,7 @@ using Item = RxRaft.FeedItem<System.Collections.Immutable.ImmutableList<string>,
 
 namespace RxRaft.Client;
 
+[Trait(Category.Name, Category.Integration)]
 public sealed class RemoteFeedTests
 {
     private static readonly NodeId S1 = new(1);

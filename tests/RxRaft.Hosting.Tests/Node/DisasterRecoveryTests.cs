@@ -7,6 +7,7 @@ using static RxRaft.TestSupport.HostCluster;
 namespace RxRaft.Hosting;
 
 /// <summary>The recipes for backups and lost disks, with real files and sockets.</summary>
+[Trait(Category.Name, Category.Integration)]
 public sealed class DisasterRecoveryTests
 {
     private static readonly ClusterName Cluster = new("test");

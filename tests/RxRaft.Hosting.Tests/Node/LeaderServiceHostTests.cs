@@ -11,6 +11,7 @@ using Microsoft.Extensions.Logging;
 
 namespace RxRaft.Hosting;
 
+[Trait(Category.Name, Category.Integration)]
 public sealed class LeaderServiceHostTests
 {
     private readonly ServiceRuns runs = new();

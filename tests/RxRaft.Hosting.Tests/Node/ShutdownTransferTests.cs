@@ -9,6 +9,7 @@ using Microsoft.Extensions.Logging.Testing;
 
 namespace RxRaft.Hosting;
 
+[Trait(Category.Name, Category.Integration)]
 public sealed class ShutdownTransferTests
 {
     private readonly FakeLogger logger = new();

@@ -6,6 +6,7 @@ using System.Threading.Tasks;
 namespace RxRaft.Hosting;
 
 /// <summary>What happens to an operator's request between a follower and the leader. RxRaft.Tool.Tests has the ordinary cases.</summary>
+[Trait(Category.Name, Category.Integration)]
 public sealed class RaftOperationsTests : IAsyncLifetime
 {
     private readonly HostCluster hosts = new(count: 3);

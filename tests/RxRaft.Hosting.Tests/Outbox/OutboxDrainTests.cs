@@ -4,6 +4,7 @@ using RxRaft.Testing;
 
 namespace RxRaft.Hosting;
 
+[Trait(Category.Name, Category.Integration)]
 public sealed class OutboxDrainTests
 {
     private static readonly string[] Backlog = [.. Enumerable.Range(0, 200).Select(number => $"{number}")];

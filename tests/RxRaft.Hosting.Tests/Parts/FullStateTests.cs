@@ -11,6 +11,7 @@ using PagesClient = RxRaft.IRaftClient<System.Collections.Immutable.ImmutableLis
 namespace RxRaft.Hosting.Parts;
 
 /// <summary>A state with room for just under 100 pages. A command sets their number, and only 0 is declared to free memory.</summary>
+[Trait(Category.Name, Category.Integration)]
 public sealed class FullStateTests : IDisposable
 {
     private const int PageBytes = 10_000;

@@ -5,6 +5,7 @@ using static RxRaft.TestSupport.HostCluster;
 
 namespace RxRaft.Hosting.Parts;
 
+[Trait(Category.Name, Category.Integration)]
 public sealed class PartBackupTests
 {
     [Fact]

@@ -12,6 +12,7 @@ using Change = RxRaft.FeedItem<RxRaft.Hosting.Queries.Wallets, RxRaft.Hosting.Qu
 namespace RxRaft.Hosting.Queries;
 
 /// <summary>Observers at three hosted nodes and at a remote client, in virtual time.</summary>
+[Trait(Category.Name, Category.Integration)]
 public sealed class LiveQueryClusterTests : WalletCluster
 {
     public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 8)];

@@ -4,6 +4,7 @@ using RxRaft.Testing;
 
 namespace RxRaft.Hosting.Simulation;
 
+[Trait(Category.Name, Category.Integration)]
 public sealed class PartTimerTests
 {
     [Theory]

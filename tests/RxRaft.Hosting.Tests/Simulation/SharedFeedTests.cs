@@ -11,6 +11,7 @@ using Item = RxRaft.FeedItem<RxRaft.Hosting.Simulation.SharedFeedTests.Ledger, i
 namespace RxRaft.Hosting.Simulation;
 
 /// <summary>The pages of a web server that is a client of three nodes. Each page checks the promises of the feed for each item.</summary>
+[Trait(Category.Name, Category.Integration)]
 public sealed class SharedFeedTests : IDisposable
 {
     private readonly Counter machine = new();

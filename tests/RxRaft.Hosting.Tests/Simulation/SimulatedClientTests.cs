@@ -10,6 +10,7 @@ using static RxRaft.Hosting.Simulation.ClientCluster;
 
 namespace RxRaft.Hosting.Simulation;
 
+[Trait(Category.Name, Category.Integration)]
 public sealed class SimulatedClientTests : IDisposable
 {
     private readonly ClientCluster test = new();

@@ -8,6 +8,7 @@ using RxRaft.Testing;
 namespace RxRaft.Hosting.Simulation;
 
 /// <summary>A live source of commands, with default options, and an outage that is longer than <c>RequestTimeout</c>.</summary>
+[Trait(Category.Name, Category.Integration)]
 public sealed class StreamOutageTests : IDisposable
 {
     private const int Count = 100;

@@ -6,6 +6,7 @@ using FeatureFlags;
 namespace RxRaft.Tool;
 
 /// <summary>The commands for a running cluster work at every member.</summary>
+[Trait(Category.Name, Category.Integration)]
 public sealed class RunningClusterTests : IAsyncLifetime
 {
     private readonly Replicas replicas = new();

@@ -10,6 +10,7 @@ using RxRaft.Testing;
 namespace RxRaft.Coordination;
 
 /// <summary>Work in three voters that kills its process after 5 s. A voter returns after 10 s, 20 s and so on, as in Kubernetes.</summary>
+[Trait(Category.Name, Category.Integration)]
 public sealed class DeadlyWorkTests
 {
     private readonly Queue<NodeId> doomed = [];

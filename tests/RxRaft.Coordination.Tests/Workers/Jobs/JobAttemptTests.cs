@@ -9,6 +9,7 @@ using RxRaft.Testing;
 namespace RxRaft.Coordination;
 
 /// <summary>Attempts that fail or are interrupted, and their tokens.</summary>
+[Trait(Category.Name, Category.Integration)]
 public sealed class JobAttemptTests : JobScenario
 {
     [Theory]

@@ -6,6 +6,7 @@ using RxRaft.Testing;
 namespace RxRaft.Coordination;
 
 /// <summary>Which occurrences run after a delay, or after a change of the schedule or the clock.</summary>
+[Trait(Category.Name, Category.Integration)]
 public sealed class JobOccurrenceTests : JobScenario
 {
     [Fact]

@@ -6,6 +6,7 @@ using RxRaft.Testing;
 namespace RxRaft.Coordination;
 
 /// <summary>Pauses, skips, manual runs, removals and restores.</summary>
+[Trait(Category.Name, Category.Integration)]
 public sealed class JobOperatorTests : JobScenario
 {
     [Theory]

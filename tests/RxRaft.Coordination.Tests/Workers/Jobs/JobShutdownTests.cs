@@ -10,6 +10,7 @@ using RxRaft.Testing;
 namespace RxRaft.Coordination;
 
 /// <summary>What happens to a running job when its host stops.</summary>
+[Trait(Category.Name, Category.Integration)]
 public sealed class JobShutdownTests : JobScenario
 {
     [Fact]

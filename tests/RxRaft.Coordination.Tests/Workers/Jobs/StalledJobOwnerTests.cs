@@ -8,6 +8,7 @@ using RxRaft.Testing;
 namespace RxRaft.Coordination;
 
 /// <summary>Three nodes have a job for every ten seconds. A node that applies nothing still renews its lease.</summary>
+[Trait(Category.Name, Category.Integration)]
 public sealed class StalledJobOwnerTests : IDisposable
 {
     private readonly List<NodeId> starts = [], completions = [];

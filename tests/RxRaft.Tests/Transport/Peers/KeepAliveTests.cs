@@ -7,6 +7,7 @@ using static RxRaft.Tests.TestTransport;
 namespace RxRaft.Tests;
 
 /// <summary>A connection is assessed by the answers of the other node.</summary>
+[Trait(Category.Name, Category.Integration)]
 public sealed class KeepAliveTests
 {
     private static readonly RaftMessage Heartbeat = new RaftMessage.AppendEntries(new(1), new(1), LogPosition.Zero, [], new(0));

@@ -8,6 +8,7 @@ using static RxRaft.Tests.TestTransport;
 namespace RxRaft.Tests;
 
 /// <summary>What happens to open connections when certificates change or expire.</summary>
+[Trait(Category.Name, Category.Integration)]
 public sealed class CertificateRenewalTests
 {
     private static readonly RaftMessage Message = new RaftMessage.TimeoutNow(new(1), new(2));
