@@ -84,6 +84,10 @@ class Pod(threading.Thread):
     def run_container(self):
         with open(RUN / "logs" / self.name, "a") as log:
             sandbox = subprocess.Popen(self.create_command(), stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+
+        # A pod may be deleted while it starts, and a signal would be lost until the sandbox has created the process.
+        while sandbox.poll() is None and not self.find_processes(sandbox):
+            time.sleep(0.01)
         self.say("starts")
         self.probe_until_end(sandbox)
         if sandbox.poll() is None:
@@ -164,9 +168,11 @@ class Pod(threading.Thread):
             self.send(signal.SIGKILL, sandbox)
 
     def send(self, number, sandbox):
-        for process in map(int, subprocess.check_output(["ip", "netns", "pids", self.network]).split()):
-            if process != sandbox.pid:
-                os.kill(process, number)
+        for process in self.find_processes(sandbox):
+            os.kill(process, number)
+
+    def find_processes(self, sandbox):
+        return set(map(int, subprocess.check_output(["ip", "netns", "pids", self.network]).split())) - {sandbox.pid}
 
     def request(self, action, timeout):
         url = f"{action['scheme'].lower()}://{self.ip}:{action['port']}{action['path']}"
