@@ -252,10 +252,15 @@ public static class RaftEndpointRouteBuilderExtensions
         app.ServiceProvider.GetService<RaftOperations>()
         ?? throw new InvalidOperationException($"{method} needs a node: call builder.Services.AddRaft first");
 
-    private static RouteHandlerBuilder Describe(this RouteHandlerBuilder endpoint, string name, string summary, params int[] failures)
+    private static RouteHandlerBuilder Describe(this RouteHandlerBuilder endpoint, string name, string summary, params int[] failures) =>
+        endpoint.Describe<ClusterStatus>(name, summary, failures);
+
+    /// <remarks>A later <c>Produces</c> cannot replace the type: ASP.NET Core 11.0.0 keeps both, and OpenApi 10.0.15 then throws.</remarks>
+    private static RouteHandlerBuilder Describe<TResponse>(
+        this RouteHandlerBuilder endpoint, string name, string summary, params int[] failures)
     {
         foreach (var status in failures) endpoint.ProducesProblem(status);
-        return endpoint.WithName(name).WithSummary(summary).Produces<ClusterStatus>();
+        return endpoint.WithName(name).WithSummary(summary).Produces<TResponse>();
     }
 
     private static bool StartsOnlyWithQuorum(IServiceProvider services) =>
@@ -287,12 +292,12 @@ public static class RaftEndpointRouteBuilderExtensions
         restricted.MapGet("settings", data.GetSettings).WithName("GetRaftSettings")
             .WithSummary("Reads all settings.").Produces<Dictionary<string, string>>().ProducesProblem(409);
         restricted.MapPatch("settings", data.ChangeSettings).Accepts<ChangeSettingsRequest>("application/json", "*/*")
-            .Describe("ChangeRaftSettings", "Changes several settings together, if the conditions hold.", 400, 409, 504)
-            .Produces<ChangeSettingsResponse>();
+            .Describe<ChangeSettingsResponse>(
+                "ChangeRaftSettings", "Changes several settings together, if the conditions hold.", 400, 409, 504);
         restricted.MapGet("settings/history", data.GetSettingsHistory).WithName("GetRaftSettingsHistory")
             .WithSummary("Reads the latest changes of the settings, newest first.").Produces<SettingsHistoryEntry[]>().ProducesProblem(409);
         restricted.MapPut("settings/undo/{revision}", data.UndoSettings)
-            .Describe("UndoRaftSettings", "Gives the keys of one change their earlier values again.", 400, 409, 504)
-            .Produces<ChangeSettingsResponse>();
+            .Describe<ChangeSettingsResponse>(
+                "UndoRaftSettings", "Gives the keys of one change their earlier values again.", 400, 409, 504);
     }
 }

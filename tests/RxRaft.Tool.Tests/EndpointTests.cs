@@ -5,7 +5,9 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http.Metadata;
 using Microsoft.AspNetCore.Mvc;
+using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -142,6 +144,21 @@ public sealed class EndpointTests(SingleReplica fixture) : IClassFixture<SingleR
         Assert.Equal(GetNames(status["node"]), GetNames(document["components"]!["schemas"]!["NodeReport"]!["properties"]));
 
         static string[] GetNames(JsonNode? node) => [.. node!.AsObject().Select(property => property.Key)];
+    }
+
+    /// <remarks>With two, Microsoft.AspNetCore.OpenApi 10.0.15 throws on ASP.NET Core 11.0.0, and serves no document.</remarks>
+    [Fact]
+    public async Task Endpoint_declares_one_type_for_each_status()
+    {
+        await using var app = CreateWaitingNode();
+        app.MapRaft(new() { OperatorPolicy = "allow" });
+
+        var endpoints = ((IEndpointRouteBuilder)app).DataSources.SelectMany(source => source.Endpoints).ToList();
+
+        Assert.NotEmpty(endpoints);
+        Assert.All(endpoints, endpoint => Assert.Distinct(endpoint.Metadata.OfType<IProducesResponseTypeMetadata>()
+            .DistinctBy(response => (response.StatusCode, response.Type))
+            .Select(response => response.StatusCode)));
     }
 
     /// <summary>An application with other JSON options, whose node never gets a leader.</summary>
