@@ -56,6 +56,7 @@ internal sealed class FilterIndex<TState, TCommand, TResult>(
 
             if (changes is null || isMarkDue || hasEnded) SignalAll(floor, hasGap: changes is null, woken);
             continues = isRunning = keys.Count > 0 && !hasEnded;
+            if (!continues) feed.RemoveIndex(getKeys, this);
         }
 
         woken.ForEach(threads.Run);

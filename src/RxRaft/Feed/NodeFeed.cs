@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Reactive.Concurrency;
 using System.Runtime.CompilerServices;
 using System.Threading;
@@ -11,7 +12,7 @@ internal sealed class NodeFeed<TState, TCommand, TResult>
     private readonly ResultSizes<TResult> resultSizes;
     private readonly ISerializer<TCommand> serializer;
     private readonly RecentValues<TCommand> decoded;
-    private readonly ConditionalWeakTable<CommandKeys<TCommand, TResult>, FilterIndex<TState, TCommand, TResult>> filterIndexes = [];
+    private readonly ConcurrentDictionary<CommandKeys<TCommand, TResult>, FilterIndex<TState, TCommand, TResult>> filterIndexes = [];
     private volatile StrongBox<Exception?>? end;
 
     public NodeFeed(
@@ -52,7 +53,12 @@ internal sealed class NodeFeed<TState, TCommand, TResult>
 
     /// <summary>Returns the index that all subscribers of a filter with keys share. Thread-safe.</summary>
     public FilterIndex<TState, TCommand, TResult> GetIndex(CommandKeys<TCommand, TResult> getKeys) =>
-        filterIndexes.GetValue(getKeys, _ => new(this, getKeys));
+        filterIndexes.GetOrAdd(getKeys, _ => new(this, getKeys));
+
+    /// <summary>Forgets an index that has no subscribers left. It still serves one that got it just before. Thread-safe.</summary>
+    /// <remarks>A weak table of the filters cannot do that: through its values, a static filter would keep the node in memory.</remarks>
+    public void RemoveIndex(CommandKeys<TCommand, TResult> getKeys, FilterIndex<TState, TCommand, TResult> index) =>
+        filterIndexes.TryRemove(new(getKeys, index));
 
     /// <summary>Reads a command of the window. All subscribers that keep up get the same object. Thread-safe.</summary>
     public TCommand Decode(FeedPosition position, ReadOnlyMemory<byte> bytes) =>

@@ -1,7 +1,7 @@
 using System.Buffers;
+using System.Collections.Concurrent;
 using System.Linq;
 using System.Reactive;
-using System.Runtime.CompilerServices;
 using System.Threading;
 using System.Threading.Tasks;
 
@@ -16,8 +16,11 @@ internal sealed class LocalQueries<TState, TCommand, TResult>(
     QueryTable<TState, TCommand, TResult> table, LiveQueries<TState, TCommand, TResult> live, ClientRequests requests,
     ObserverScheduler threads, RequestObservables observables)
 {
+    /// <summary>A node that serves no clients accepts queries with any names. Further ones share the threads of the whole state.</summary>
+    private const int MaxShares = 1_000;
+
     private readonly SharedRead sharedRead = new(_ => WaitUntilCurrentAsync(requests), threads);
-    private readonly ConditionalWeakTable<RaftQuery, ObserverShare> deliveries = [];
+    private readonly ConcurrentDictionary<string, ObserverShare> sharesByName = new();
     private readonly LocalStateQuery<TState> wholeState = new();
 
     /// <summary>Runs the queries of a view on the state that a function reads.</summary>
@@ -71,8 +74,14 @@ internal sealed class LocalQueries<TState, TCommand, TResult>(
         }
     }
 
-    private ObserverShare GetThreads(QueryCall[] calls) =>
-        deliveries.GetValue(calls is [var first, ..] ? first.Definition! : wholeState, _ => new(threads));
+    /// <remarks>Not a weak table of the queries: through its values, a static query would keep the stopped node in memory.</remarks>
+    private ObserverShare GetThreads(QueryCall[] calls)
+    {
+        var name = calls is [var first, ..] ? first.Name : "";
+        if (sharesByName.TryGetValue(name, out var share)) return share;
+
+        return sharesByName.GetOrAdd(sharesByName.Count < MaxShares ? name : "", _ => new(threads));
+    }
 
     private Either<RequestOutcome.Rejected, IObservation> Subscribe(QueryCall[] calls, IObserver<ViewUpdate<QueryValue>> observer) =>
         (calls is [{ Name: "" }] ? new QuerySubscription[] { new(wholeState, argument: default) } : table.FindAll(calls))

@@ -1,0 +1,63 @@
+using System.Reactive.Concurrency;
+using System.Runtime.CompilerServices;
+using WalletNode = RxRaft.RaftNode<RxRaft.Hosting.Queries.Wallets, RxRaft.Hosting.Queries.WalletCommand, int>;
+
+namespace RxRaft.Hosting.Queries;
+
+/// <summary>Static queries and filters outlive the nodes that run them, and a node outlives those that are made for one call.</summary>
+/// <remarks>In .NET 10.0.12, a weak table is never collected while a living key's value refers to it: see findings/.</remarks>
+public sealed class QueryMemoryTests
+{
+    [Fact]
+    public void Static_query_does_not_keep_a_stopped_node_alive() =>
+        AssertCollected(node => node.Observe(WalletMachine.Keyed, 1).Subscribe());
+
+    [Fact]
+    public void Static_filter_with_keys_does_not_keep_a_stopped_node_alive() =>
+        AssertCollected(node => node.ObserveChanges(WalletMachine.Payments, 1).Subscribe());
+
+    [Fact]
+    public void Node_forgets_a_filter_whose_last_subscriber_has_left()
+    {
+        var scheduler = new HistoricalScheduler();
+        var node = WalletMachine.StartNode(scheduler);
+        var captured = UseNewFilter(node, scheduler);
+
+        node.ProposeAsync(new Pay(1));
+        scheduler.AdvanceBy(TimeSpan.FromSeconds(2));
+        GC.Collect();
+
+        Assert.False(captured.IsAlive);
+        node.StopImmediately();
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static WeakReference UseNewFilter(WalletNode node, HistoricalScheduler scheduler)
+    {
+        int[] keys = [1];
+        var filter = new FeedFilter<Wallets, WalletCommand, int, int>("new", (wallets, _) => wallets, keys: (_, _) => keys);
+        using (node.ObserveChanges(filter, 1).Subscribe()) scheduler.AdvanceBy(TimeSpan.FromSeconds(2));
+        return new(keys);
+    }
+
+    private static void AssertCollected(Func<WalletNode, IDisposable> subscribe)
+    {
+        var (node, scheduler) = RunAndStop(subscribe);
+
+        GC.Collect();
+
+        Assert.False(node.IsAlive);
+        Assert.False(scheduler.IsAlive);
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static (WeakReference Node, WeakReference Scheduler) RunAndStop(Func<WalletNode, IDisposable> subscribe)
+    {
+        var scheduler = new HistoricalScheduler();
+        var node = WalletMachine.StartNode(scheduler);
+        subscribe(node);
+        scheduler.AdvanceBy(TimeSpan.FromSeconds(2));
+        node.StopImmediately();
+        return (new(node), new(scheduler));
+    }
+}
