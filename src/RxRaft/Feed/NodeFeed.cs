@@ -55,8 +55,8 @@ internal sealed class NodeFeed<TState, TCommand, TResult>
     public FilterIndex<TState, TCommand, TResult> GetIndex(CommandKeys<TCommand, TResult> getKeys) =>
         filterIndexes.GetOrAdd(getKeys, _ => new(this, getKeys));
 
-    /// <summary>Forgets an index that has no subscribers left. It still serves one that got it just before. Thread-safe.</summary>
-    /// <remarks>A weak table of the filters cannot do that: through its values, a static filter would keep the node in memory.</remarks>
+    /// <summary>Forgets an index that has no subscribers. A subscriber that got it just before can still use it. Thread-safe.</summary>
+    /// <remarks>The indexes are not in a weak table: they refer to the node, so a static filter would keep it in memory.</remarks>
     public void RemoveIndex(CommandKeys<TCommand, TResult> getKeys, FilterIndex<TState, TCommand, TResult> index) =>
         filterIndexes.TryRemove(new(getKeys, index));
 

@@ -16,7 +16,8 @@ internal sealed class LocalQueries<TState, TCommand, TResult>(
     QueryTable<TState, TCommand, TResult> table, LiveQueries<TState, TCommand, TResult> live, ClientRequests requests,
     ObserverScheduler threads, RequestObservables observables)
 {
-    /// <summary>A node that serves no clients accepts queries with any names. Further ones share the threads of the whole state.</summary>
+    /// <summary>So many query names get their own share of the threads. Further names use that of the whole state.</summary>
+    /// <remarks>A node that serves no clients accepts any name.</remarks>
     private const int MaxShares = 1_000;
 
     private readonly SharedRead sharedRead = new(_ => WaitUntilCurrentAsync(requests), threads);
@@ -75,7 +76,7 @@ internal sealed class LocalQueries<TState, TCommand, TResult>(
     }
 
     /// <remarks>Not a weak table of the queries: through its values, a static query would keep the stopped node in memory.</remarks>
-    private ObserverShare GetThreads(QueryCall[] calls)
+    private ObserverShare GetShare(QueryCall[] calls)
     {
         var name = calls is [var first, ..] ? first.Name : "";
         if (sharesByName.TryGetValue(name, out var share)) return share;
@@ -115,7 +116,7 @@ internal sealed class LocalQueries<TState, TCommand, TResult>(
 
     private class LocalObservable<T>(
         LocalQueries<TState, TCommand, TResult> owner, PreparedView<TState, T> view, RequestObservables context, string name)
-        : ViewObservable<TState, QueryValue, T>(view, context, owner.GetThreads(view.Calls), name)
+        : ViewObservable<TState, QueryValue, T>(view, context, owner.GetShare(view.Calls), name)
     {
         private static readonly DeliveryRules<ViewUpdate<QueryValue>> InBatches = CreateRules(isFrequent: true);
 

@@ -79,7 +79,6 @@ public sealed class WorkerStateMachineTests
         }
     }
 
-    /// <remarks>KAFKA-12984: an outdated claim of a member must not count.</remarks>
     [Theory]
     [InlineData(2, 3), InlineData(3, 2)]
     public void Work_of_a_dead_member_goes_to_one_that_has_outlasted_a_lease(int proven, int newcomer)
@@ -107,6 +106,7 @@ public sealed class WorkerStateMachineTests
         Assert.Equal([4], Group.Votes.Keys);
     }
 
+    /// <remarks>KAFKA-12984: an outdated claim of a member must not count.</remarks>
     [Fact]
     public void Late_report_changes_nothing()
     {
@@ -320,7 +320,7 @@ public sealed class WorkerStateMachineTests
     }
 
     [Fact]
-    public void Member_that_adds_no_partitions_joins_although_there_are_too_many()
+    public void Member_that_adds_no_partitions_joins_although_their_limit_is_exceeded()
     {
         Join(1);
         machine = new(new(Groups: 1, MembersPerGroup: 8, Partitions: 2));

@@ -4,8 +4,8 @@ using WalletNode = RxRaft.RaftNode<RxRaft.Hosting.Queries.Wallets, RxRaft.Hostin
 
 namespace RxRaft.Hosting.Queries;
 
-/// <summary>Static queries and filters outlive the nodes that run them, and a node outlives those that are made for one call.</summary>
-/// <remarks>In .NET 10.0.12, a weak table is never collected while a living key's value refers to it: see findings/.</remarks>
+/// <summary>A static query or filter must not keep a stopped node alive. A node must not keep a filter that nobody uses.</summary>
+/// <remarks>A weak table of .NET 10.0.12 does not ensure that: see findings/dotnet-weak-table-outlives-its-owner.sh.</remarks>
 public sealed class QueryMemoryTests
 {
     [Fact]
