@@ -66,6 +66,7 @@ internal sealed class ShutdownTransfer(
     /// <summary>A voter that has just failed is not unavailable yet. Its priority must not make the shutdown wait for it.</summary>
     private static bool IsKeepingUp(NodeState state, Role.Leader leader, NodeId voter) =>
         !state.Availability.Unavailable.Exists(unavailable => unavailable.Node == voter)
+        && leader.Followers[voter].MatchIndex > LogIndex.Zero       // otherwise it has not answered this leader
         && leader.Health.Find(voter).ForAll(health => state.Now - health.LastAnswer < 3 * state.Options.HeartbeatInterval);
 
     /// <summary>The leader may have begun a transfer by itself. It rejects others until that one has ended.</summary>

@@ -75,6 +75,17 @@ public sealed class ShutdownTransferTests
     }
 
     [Fact]
+    public void Preferred_voter_that_has_not_answered_a_new_leader_is_the_last_target()
+    {
+        var state = CreateLeader(
+            (2, new FollowerProgress.Probe(new Round(9), LogIndex.Zero, new LogIndex(6), new Round(9))),
+            (3, new FollowerProgress.Replicate(new Round(9), new LogIndex(5), new LogIndex(6))));
+        var peers = state.Identity.Stored.Peers.AddOrUpdate(new(2), state.Identity.Info with { LeaderPriority = 2 });
+
+        Assert.Equal([3, 2], SelectTargets(state.WithStored(state.Identity.Stored with { Peers = peers })));
+    }
+
+    [Fact]
     public async Task Next_target_is_tried_until_a_transfer_succeeds()
     {
         var targets = new List<NodeId>();

@@ -85,8 +85,10 @@ internal static class LeaderPreference
     }
 
     /// <summary>Whether a voter is available, and has answered and caught up since the previous heartbeat.</summary>
+    /// <remarks>A new leader assumes that all have just answered. Only the match index shows whether this one really has.</remarks>
     private static bool CanTakeOver(NodeState state, Leader leader, NodeId node) =>
         state.Configuration.IsVoter(node) && Availability.IsAvailable(state, node)
+        && leader.Followers[node].MatchIndex > LogIndex.Zero
         && leader.Health[node].LastAnswer == state.Now && leader.Health[node].GoalTime == state.Now
         && !LeadershipTransfer.HasTriedRecently(state, leader, node);
 

@@ -67,6 +67,16 @@ public sealed class LeaderPreferenceTests
     public void Leader_with_priority_zero_does_not_wait() => Assert.Equal(Some(S3), CreateLeader(0, 0, 1).Preference.Target);
 
     [Fact]
+    public void New_leader_with_priority_zero_passes_over_a_voter_that_has_not_answered()
+    {
+        var elected = Given.Leader(settings: Settings with { LeaderPriority = 0 })
+            .WithMember(S2, info => info with { LeaderPriority = 1 })
+            .WithMember(S3, info => info with { LeaderPriority = 2 });
+
+        Assert.Equal(Some(S2), elected.RunHeartbeats(1, _ => null).Preference.Target);
+    }
+
+    [Fact]
     public void Leader_with_priority_zero_has_an_alarm_from_an_election_timeout_until_it_is_replaced()
     {
         var leader = CreateLeader(0, 0, 0).RunHeartbeats(5);
