@@ -36,6 +36,9 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultSet Kinds
     /// <summary>The wait for a preferred leader at all nodes; null if they have the same priority.</summary>
     public TimeSpan? PreferredLeaderDelay { get; init; }
 
+    /// <summary>Whether messages and queues are tiny, such as one entry for each append.</summary>
+    public bool HasSmallLimits => Options.Protocol.Limits with { MaxSessions = DefaultMaxSessions } != Limits.Default;
+
     /// <summary>The longest time in which the cluster must recover after the last fault.</summary>
     public TimeSpan RecoveryTimeout => TimeSpan.FromSeconds(3)
         + 10 * Options.Protocol.MaxElectionTimeout * (Kinds.Has(Faults.TimeoutChange) ? BareNodes.MaxTimeoutFactor : 1);
@@ -86,7 +89,6 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultSet Kinds
     public override string ToString()
     {
         var (network, storage, settings) = (Options.Network, Options.Storage, Options.Protocol);
-        var hasSmallLimits   = settings.Limits with { MaxSessions = DefaultMaxSessions } != Limits.Default;
         var hasUniformLimits = Options.Configuration.MemberSet.ForAll(node => Options.CustomizeProtocol(node, settings) == settings);
         return TextFormat.Invariant(
             $"{Options.Configuration.Members.Count} nodes, {Options.NewMembers.Count} new members, {ClientCount} clients; ")
@@ -110,7 +112,7 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultSet Kinds
             + (PreferredLeaderDelay is { } delay ? TextFormat.Invariant($", preferred leaders after {delay.TotalMilliseconds:0} ms") : "")
             + (settings.UseLeaseReads ? ", lease reads" : "")
             + (settings.ForwardProposals ? "" : ", no forwarding")
-            + (hasSmallLimits ? ", small limits" : "")
+            + (HasSmallLimits ? ", small limits" : "")
             + (settings.Limits.MaxSessions == DefaultMaxSessions
                 ? "" : TextFormat.Invariant($", {settings.Limits.MaxSessions} sessions"))
             + (settings.SessionLifetime == ProtocolOptions.Paper.SessionLifetime

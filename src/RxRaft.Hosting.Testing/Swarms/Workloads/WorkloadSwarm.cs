@@ -71,7 +71,7 @@ internal sealed record WorkloadSwarm<TState, TCommand, TResult>(WorkloadDefiniti
             KeyLifetime = plan.KeyLifetime,
             HasSingleAttempts = plan.RequestTimeout is not null,
         };
-        var failure = RunPlan(plan, cluster, faultInjector, workload, commandCheck, feedCheck, preferenceCheck);
+        var failure = RunPlan(plan, cluster, faultInjector, workload, commandCheck, feedCheck, preferenceCheck, stateMachine.StopFaults);
 
         // Nodes that have found a wrong state stop applying. Their alarm then names the cause of the missing progress.
         if (failure.Exists(found => found.Property == SimulationFailure.Liveness)) failure = alarmCheck.Failure | failure;
@@ -156,7 +156,7 @@ internal sealed record WorkloadSwarm<TState, TCommand, TResult>(WorkloadDefiniti
     private static Option<SimulationFailure> RunPlan(
         SwarmPlan plan, StateMachineCluster<TState, TCommand, TResult> cluster, FaultInjector faultInjector,
         Workload<TState, TCommand, TResult> workload, AppliedCommandCheck<TState, TCommand, TResult> commandCheck,
-        FeedCheck<TState, TCommand, TResult> feedCheck, PreferenceCheck preferenceCheck)
+        FeedCheck<TState, TCommand, TResult> feedCheck, PreferenceCheck preferenceCheck, Action stopSerializerFaults)
     {
         try
         {
@@ -166,14 +166,19 @@ internal sealed record WorkloadSwarm<TState, TCommand, TResult>(WorkloadDefiniti
             for (var i = 0; i < plan.SubscriberCount; i++) feedCheck.AddSubscriber();
             faultInjector.Inject(plan.StepCount);
             faultInjector.StopFaults();
-            faultInjector.RecoverLostStorage(plan.RecoveryTimeout);
-            if (plan.SerializerLossProbability == 0)        // otherwise any number of dry runs and snapshots may fail in a row
-            {
-                if (faultInjector.Upgrade is { } upgrade)
-                    cluster.ExpectWithin(upgrade.IsComplete, plan.RecoveryTimeout, "new feature level");
-                cluster.ExpectWithin(_ => !faultInjector.HasDamagedSnapshot, plan.RecoveryTimeout, "repair of the damaged snapshot");
-            }
+            stopSerializerFaults();
 
+            // The pause after a failed snapshot doubles, so it is at most about as long as the run so far.
+            var snapshotLimit = plan.RecoveryTimeout + (plan.SerializerLossProbability == 0 ? TimeSpan.Zero : cluster.Cluster.Now);
+
+            // With small limits the clients can saturate the cluster. A learner is then no faster than the voters, and stays behind.
+            workload.IsPaused = plan.HasSmallLimits;
+            faultInjector.RecoverLostStorage(snapshotLimit);
+            workload.IsPaused = false;
+
+            if (plan.SerializerLossProbability == 0 && faultInjector.Upgrade is { } upgrade)        // otherwise dry runs may have failed
+                cluster.ExpectWithin(upgrade.IsComplete, plan.RecoveryTimeout, "new feature level");
+            cluster.ExpectWithin(_ => !faultInjector.HasDamagedSnapshot, snapshotLimit, "repair of the damaged snapshot");
             FinalChecks.RequireRecovery(plan.RecoveryTimeout, cluster, workload);
             feedCheck.RequireCatchUp(plan.RecoveryTimeout);
             if (plan.PreferredLeaderDelay is { } delay) preferenceCheck.RequireStableLeader(delay, plan.RecoveryTimeout);

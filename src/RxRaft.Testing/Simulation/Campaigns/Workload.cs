@@ -32,6 +32,9 @@ internal sealed class Workload<TState, TCommand, TResult>(
     /// <summary>Whether some commands are sent without retries, so that clients see the outcomes of single attempts.</summary>
     public bool HasSingleAttempts { get; init; }
 
+    /// <summary>Whether the clients wait before their next requests.</summary>
+    public bool IsPaused { get; set; }
+
     /// <summary>The first call that has ended at a wrong time, or with another result than an earlier one with the same key.</summary>
     public Option<SimulationFailure> Failure => Calls.Failure;
 
@@ -103,8 +106,14 @@ internal sealed class Workload<TState, TCommand, TResult>(
             // Without a result, continue at the leader: if the nodes do not forward requests, only the leader serves them.
             if (AnswerCount == previousAnswerCount && !isStopping && cluster.Cluster.Leader.Case is NodeId leader)
                 await SendRequest(client, leader, GenerateCommand()).ContinueInline();
-            await cluster.Delay(random.NextBetween(TimeSpan.Zero, TimeSpan.FromMilliseconds(40))).ContinueInline();
+            await Rest(TimeSpan.FromMilliseconds(40)).ContinueInline();
         }
+    }
+
+    private async Task Rest(TimeSpan longest)
+    {
+        await cluster.Delay(random.NextBetween(TimeSpan.Zero, longest)).ContinueInline();
+        while (IsPaused) await cluster.Delay(longest).ContinueInline();
     }
 
     private async Task SendRequest(int client, NodeId target, TCommand command)
@@ -178,7 +187,7 @@ internal sealed class Workload<TState, TCommand, TResult>(
             var followers = cluster.Cluster.RunningNodes.Where(IsFollowerWithLeader).ToList();
             if (followers.Count > 0 && random.NextBool(0.8)) await SendStream(followers[random.NextInt(followers.Count)]).ContinueInline();
             else if (cluster.Cluster.Leader.Case is NodeId leader) await SendStream(leader).ContinueInline();
-            await cluster.Delay(random.NextBetween(TimeSpan.Zero, TimeSpan.FromMilliseconds(20))).ContinueInline();
+            await Rest(TimeSpan.FromMilliseconds(20)).ContinueInline();
         }
     }
 

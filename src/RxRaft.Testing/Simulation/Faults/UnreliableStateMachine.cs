@@ -10,21 +10,28 @@ internal sealed class UnreliableStateMachine<TState, TCommand, TResult>(
     IStateMachine<TState, TCommand, TResult> stateMachine, double lossProbability, SeededRandom random)
     : StateMachineWrapper<TState, TCommand, TResult>(stateMachine), ISerializer<TState>
 {
+    private bool isReliable;
+
     public override ISerializer<TState> StateSerializer => lossProbability == 0 ? base.StateSerializer : this;
 
     public override ISerializer<TResult> ResultSerializer =>
-        lossProbability == 0 ? base.ResultSerializer : new FailingSerializer(base.ResultSerializer, lossProbability, random);
+        lossProbability == 0 ? base.ResultSerializer : new FailingSerializer(base.ResultSerializer, DrawFailure);
+
+    /// <summary>Lets both serializers work from now on.</summary>
+    public void StopFaults() => isReliable = true;
 
     public void Serialize(TState value, IBufferWriter<byte> writer) =>
-        base.StateSerializer.Serialize(random.NextBool(lossProbability) ? InitialState : value, writer);
+        base.StateSerializer.Serialize(DrawFailure() ? InitialState : value, writer);
 
     public TState Deserialize(ReadOnlyMemory<byte> bytes) => base.StateSerializer.Deserialize(bytes);
 
-    private sealed class FailingSerializer(ISerializer<TResult> inner, double probability, SeededRandom random) : ISerializer<TResult>
+    private bool DrawFailure() => !isReliable && random.NextBool(lossProbability);
+
+    private sealed class FailingSerializer(ISerializer<TResult> inner, Func<bool> drawFailure) : ISerializer<TResult>
     {
         public void Serialize(TResult value, IBufferWriter<byte> writer)
         {
-            if (random.NextBool(probability)) throw new InvalidOperationException("an injected fault");
+            if (drawFailure()) throw new InvalidOperationException("an injected fault");
             inner.Serialize(value, writer);
         }
 
