@@ -80,7 +80,8 @@ internal sealed class StorageEngine : IDisposable
         try
         {
             directoryLock = files.TryLock(StorageFileNames.Lock) ?? throw new StorageUnusableException(
-                files.Directory, "it is already open in this process or in another one");
+                files.Directory,
+                "it is already open in this process or in another one. Stop that node, or give each node its own directory");
             return new(files, directoryLock, cluster, self, options, runInBackground, createSalt);
         }
         catch (Exception exception)

@@ -52,7 +52,8 @@ public sealed class FileStorageProcessTests : IDisposable
         using var process = Start(seed: 1);
 
         Assert.Equal(
-            $"rejected {directory.Path} cannot be used as the storage of this node: it is already open in this process or in another one",
+            $"rejected {directory.Path} cannot be used as the storage of this node: it is already open in this process or in another one"
+            + ". Stop that node, or give each node its own directory",
             await process.ReadLineAsync());
         Assert.Equal(1, await process.WaitForExit());
     }

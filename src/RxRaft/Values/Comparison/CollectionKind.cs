@@ -146,6 +146,12 @@ internal sealed class CollectionKind
         if (IsLanguageExt && HasKeys) return FindCultureDependenceOfLanguageExt(libraryClass!.GenericTypeArguments);
         if (keyComparer is null || !CultureDependence.IsFoundIn(keyComparer.Read(collection), keyComparer.ItemType)) return null;
 
+        // For such keys, the default order has used the culture for the text of its exception.
+        var keys = KeyComparers.For(keyComparer.ItemType);
+        if (!keys.IsComparable && keys.DefaultOrder.Equals(keyComparer.Read(collection)))
+            return $"has keys without an order ({GetName(keyComparer.ItemType)}): "
+                + "implement IComparable, with a CompareTo that calls string.CompareOrdinal, or use a collection that is not sorted";
+
         return keyComparer.ItemType == typeof(string)
             ? $"compares its keys by culture, which differs between machines: create the {Name} with StringComparer.Ordinal"
             : DescribeCultureInKeys(keyComparer.ItemType);

@@ -11,6 +11,9 @@ internal abstract class KeyComparers
 
     public abstract object DefaultOrder { get; }
 
+    /// <summary>Whether the keys can be compared without a comparer. Otherwise <see cref="DefaultOrder"/> throws.</summary>
+    public abstract bool IsComparable { get; }
+
     public abstract object DefaultEquality { get; }
 
     public static KeyComparers For(Type key) =>
@@ -23,6 +26,8 @@ internal abstract class KeyComparers
 internal sealed class KeyComparers<T> : KeyComparers
 {
     public override object DefaultOrder => Comparer<T>.Default;
+
+    public override bool IsComparable => typeof(T).IsAssignableTo(typeof(IComparable<T>)) || typeof(T).IsAssignableTo(typeof(IComparable));
 
     public override object DefaultEquality => EqualityComparer<T>.Default;
 

@@ -57,6 +57,10 @@ public sealed class CulturesTests
         message => Assert.Contains(ByCulture, message, StringComparison.Ordinal));
 
     [Fact]
+    public void Keys_with_strings_and_without_an_order_are_told_to_get_one() =>
+        Assert.Contains("has keys without an order (Seat)", Start(ImmutableSortedSet<Seat>.Empty), StringComparison.Ordinal);
+
+    [Fact]
     public void Keys_that_cannot_be_made_up_are_refused_when_a_culture_decides_their_order()
     {
         Route[] routes = [new(["a", "b"]), new(["a", "C"])];
@@ -121,6 +125,8 @@ public sealed class CulturesTests
             .Replace(" (Parameter 'stateMachine')", "", StringComparison.Ordinal);
 
     private sealed record Box<T>(T Value);
+
+    private sealed record Seat(string Row, int Number);
 
     private sealed class Names : SortedSet<string>;
 
