@@ -23,8 +23,7 @@ public sealed record Transfer(string From, string To, int Amount) : ICommand<Acc
 
 public sealed class Ledger : JsonStateMachine<Accounts>
 {
-    public static readonly RaftQuery<Accounts, string, int> Balance =
-        new("balance", (accounts, name) => accounts.Balances.GetValueOrDefault(name));
+    public static readonly RaftQuery<Accounts, string, int> Balance = new("balance", (accounts, name) => accounts.Balances[name]);
 
     public override Accounts InitialState => new(ImmutableDictionary<string, int>.Empty.Add("ada", 100).Add("bob", 0));
 }
