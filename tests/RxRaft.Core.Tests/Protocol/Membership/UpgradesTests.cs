@@ -74,6 +74,37 @@ public sealed class UpgradesTests
         Assert.Equal(1, GetLevel(late.TryUpgrade().State));
     }
 
+    [Fact]
+    public void Request_of_an_operator_is_done_as_soon_as_the_level_has_risen()
+    {
+        var risen = RequestUpgrade(deployed.WithLimitAtS3(1)).State.RunHeartbeats(EnoughHeartbeats).TryUpgrade().State;
+
+        var next = risen.Persisted().State.AcknowledgedBy(S2).AcknowledgedBy(S3).TickAtDeadline();
+
+        Assert.Equal(2, GetLevel(next.State));
+        next.Answer<RequestOutcome.Done>();
+    }
+
+    [Fact]
+    public void Request_of_an_operator_is_rejected_at_its_deadline_if_a_dry_run_is_missing()
+    {
+        var leader = RequestUpgrade(deployed.WithMember(S3, info => info with { UpgradeDryRun = UpgradeDryRunResult.None })).State;
+        var deadline = leader.GetLeaderRole().Requests.Upgrade!.Deadline;
+        while (leader.Now + leader.Options.HeartbeatInterval < deadline) leader = leader.RunHeartbeats(1);
+
+        Assert.Equal(RejectionCause.UnsupportedFeatureLevel, leader.TickAtDeadline().Answer<RequestOutcome.Rejected>().Cause);
+    }
+
+    [Fact]
+    public void Second_request_of_an_operator_is_rejected()
+    {
+        var second = RequestUpgrade(RequestUpgrade(deployed).State);
+
+        Assert.Equal(RejectionCause.ChangeInProgress, second.Answer<RequestOutcome.Rejected>().Cause);
+    }
+
+    private static Transition RequestUpgrade(NodeState leader) => leader.Process(new Input.FinishUpgrade(Samples.Request(2)));
+
     private static int GetLevel(NodeState state) => state.Configuration.Metadata.FeatureLevel;
 
     private static bool TakesCommands(NodeState state) => state.Process(new Input.Propose(Command)).State.LastLog != state.LastLog;
