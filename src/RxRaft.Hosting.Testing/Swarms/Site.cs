@@ -69,13 +69,14 @@ internal sealed class Site : Fleet, IDisposable
     public bool HasSharedFault =>
         Incidents.Exists(incident => incident is { IsActive: true, Target: null, Fault: { CanLast: false, IsProcedure: false } });
 
-    public static Site CreateProduction(Swarm swarm, bool hasSpareNode, Action<string>? log)
+    public static Site CreateProduction(Swarm swarm, List<PlannedFault> plan, Action<string>? log)
     {
         var count = swarm.Definition.Nodes!.Count;
+        var spareCount = plan.Select(planned => planned.Fault.CountSpareNodes(count)).DefaultIfEmpty().Max();
         var mayDiverge = swarm.Definition.Faults.Exists(fault => fault.Alarms.Contains(AlarmKind.StateDiverged));
         var options = SimulatedClusterOptions.Create(count, swarm.Seed) with
         {
-            NewMembers = hasSpareNode ? [new((ulong)count + 1)] : [],
+            NewMembers = [.. Enumerable.Range(count + 1, spareCount).Select(id => new NodeId((ulong)id))],
             CheckDeterminism = swarm.Seed % 8 == 1 && !mayDiverge,        // it takes longer than all the rest
         };
         return new(swarm, options, production: null, log);

@@ -59,9 +59,8 @@ internal sealed class SwarmDefinition : IDisposable
         if (RunWorkload is not null && ChangeCount > 1)
             throw new InvalidOperationException($"{nameof(Swarm.WithWorkload)} has its own nodes and rules: call it alone, "
                 + $"or use {nameof(Swarm.WithNodes)} and {nameof(Swarm.WithRequests)} instead");
-        if (AddedFaults.Find(fault => RunWorkload is null ? fault.NeedsWorkload : !Testing.Faults.OfWorkloads.Contains(fault)) is { } alien)
-            throw new InvalidOperationException(
-                $"The fault \"{alien}\" needs {(RunWorkload is null ? nameof(Swarm.WithWorkload) : nameof(Swarm.WithNodes))}: remove it");
+        if (RunWorkload is not null && AddedFaults.Find(fault => !Testing.Faults.OfWorkloads.Contains(fault)) is { } alien)
+            throw new InvalidOperationException($"The fault \"{alien}\" needs {nameof(Swarm.WithNodes)}: remove it");
     }
 
     public void Dispose()

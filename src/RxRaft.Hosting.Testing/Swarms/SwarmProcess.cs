@@ -62,7 +62,7 @@ public sealed class SwarmProcess
 
     internal ProcessGroup Group { get; }
 
-    /// <summary>False for the node that waits for a change of members.</summary>
+    /// <summary>False for a node that waits for a change of members.</summary>
     internal bool IsDeployed { get; set; } = true;
 
     /// <summary>The number of reasons for which the supervisor must not start it.</summary>

@@ -22,7 +22,7 @@ internal sealed class SwarmRun : IFaultRun, IDisposable
     {
         this.test = test;
         var plan = PlannedFault.Choose(swarm);
-        Site = Site.CreateProduction(swarm, hasSpareNode: plan.Exists(planned => planned.Fault.NeedsSpareNode), log);
+        Site = Site.CreateProduction(swarm, plan, log);
         sites = [Site];
         Schedule = new(this, plan.FindAll(planned => !test.Omitted.Contains(planned.Number)));
         Operator = new(this);

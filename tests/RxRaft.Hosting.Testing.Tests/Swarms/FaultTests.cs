@@ -40,6 +40,21 @@ public sealed class FaultTests
     }
 
     [Fact]
+    public void Scale_up_makes_voters_of_a_majority_of_new_hosts_and_removes_them_again()
+    {
+        var sizes = new List<int>();
+
+        Swarm.Run(seed: 1, swarm => swarm.WithCounter(nodes: 3).With(Faults.ScaleUp).WithRequests(services =>
+        {
+            var state = services.GetRequiredService<RaftNode>().State;
+            if (state.Role is Role.Leader) sizes.Add(state.Configuration.Members.Count(state.Configuration.IsVoter));
+            return IncrementAsync(services);
+        }));
+
+        Assert.Equal((7, 3), (sizes.Max(), sizes[^1]));
+    }
+
+    [Fact]
     public void Timeout_change_reaches_the_nodes_of_hosts()
     {
         var timeouts = new List<TimeSpan>();

@@ -99,10 +99,6 @@ public sealed class SwarmTests
         AssertRefused("needs WithNodes", swarm => swarm.WithWorkload(Workload).With(Faults.CrashLoop));
 
     [Fact]
-    public void Fault_of_workloads_is_refused_for_hosts() =>
-        AssertRefused("needs WithWorkload", swarm => swarm.WithCounter().With(Faults.ScaleUp));
-
-    [Fact]
     public void Empty_list_of_seeds_is_refused() => Assert.Throws<ArgumentException>(() => Swarm.Run([], swarm => swarm.WithCounter()));
 
     [Fact]

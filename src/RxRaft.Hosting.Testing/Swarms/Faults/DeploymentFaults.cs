@@ -61,9 +61,9 @@ internal static class DeploymentFaults
         var cluster = incident.Cluster;
         if (cluster.Nodes.All(node => cluster.GetDurableState(node).Log.LastIndex == LogIndex.Zero)) return;
 
-        var newNodes = incident.Fleet.Members.FindAll(node =>
-            cluster.Options.NewMembers.Contains(node.Node) && cluster.GetState(node.Node).IsBlank);
-        foreach (var node in newNodes.Union([incident.ChooseMember()]))
-            incident.Operator.Restart(node, () => cluster.SetListedMembers(node.Node, ClusterConfiguration.OfNodes(cluster.Nodes)));
+        var newNodes = incident.Fleet.Processes.FindAll(node =>
+            !node.IsDeployed || (cluster.Options.NewMembers.Contains(node.Node) && cluster.GetState(node.Node).IsBlank));
+        var all = ClusterConfiguration.OfNodes(cluster.Nodes);
+        incident.Operator.ScaleUp([.. newNodes.Union([incident.ChooseMember()])], node => cluster.SetListedMembers(node.Node, all));
     }
 }

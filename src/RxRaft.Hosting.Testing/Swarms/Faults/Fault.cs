@@ -57,10 +57,8 @@ public sealed record Fault
 
     internal bool IsBuiltIn => Begin.Method.Module == typeof(Fault).Module;
 
-    /// <summary>Whether only a swarm without hosts can inject it.</summary>
-    internal bool NeedsWorkload { get; init; }
-
-    internal bool NeedsSpareNode { get; init; }
+    /// <summary>Returns how many further nodes it needs, for a number of members.</summary>
+    internal Func<int, int> CountSpareNodes { get; init; } = _ => 0;
 
     /// <summary>A plan that has one of these leaves this fault out.</summary>
     internal IReadOnlyList<Fault> Conflicts { get; init; } = [];

@@ -182,8 +182,11 @@ public static class Faults
 
     /// <summary>The operator adds a new voter, and removes an old one. Either may be down at first, or be a learner for a while.</summary>
     /// <remarks>For a workload it requests random changes, often of several voters, and does not wait for them.</remarks>
-    public static Fault MemberChange { get; } =
-        new("change of members", incident => incident.Operator.ChangeMembers(incident)) { IsProcedure = true, NeedsSpareNode = true };
+    public static Fault MemberChange { get; } = new("change of members", incident => incident.Operator.ChangeMembers(incident))
+    {
+        IsProcedure = true,
+        CountSpareNodes = _ => 1,
+    };
 
     /// <summary>A node starts with an empty disk, and the operator replaces it.</summary>
     public static Fault LostDisk { get; } =
@@ -222,9 +225,14 @@ public static class Faults
     /// <remarks>With hosts they are shorter than before. An application that sets its own timeouts keeps them.</remarks>
     public static Fault TimeoutChange { get; } = new("timeout change", DeploymentFaults.ChangeTimeouts) { IsProcedure = true };
 
-    /// <summary>New members, and some others, are restarted with a list of all nodes. Only for a workload.</summary>
-    /// <remarks>The danger is that the new nodes are a majority of that list. A swarm with hosts has one spare node at most.</remarks>
-    public static Fault ScaleUp { get; } = new("scale-up", DeploymentFaults.ScaleUp) { IsProcedure = true, NeedsWorkload = true };
+    /// <summary>New nodes and one member start with a list of all nodes. With hosts, the operator later removes the new ones.</summary>
+    /// <remarks>The danger is that the new nodes are a majority of that list. Only for clusters of up to three nodes.</remarks>
+    public static Fault ScaleUp { get; } = new("scale-up", DeploymentFaults.ScaleUp)
+    {
+        IsProcedure = true,
+        CountSpareNodes = members => members + 1,
+        IsPossible = swarm => swarm.Nodes!.Count <= 3,
+    };
 
     /// <summary>Members, often a majority, start on blank disks, and later get their own back.</summary>
     public static Fault DetachedDisks { get; } =
@@ -256,7 +264,7 @@ public static class Faults
     public static IReadOnlyList<Fault> All { get; } =
     [
         .. Default, Burst, RevokedLease, Upgrade, Rollback, Restore, Recovery, Clone,
-        RefusedConnections, BusyLinks, TimeoutChange, DetachedDisks, OutdatedDisk, LibraryUpgrade,
+        RefusedConnections, BusyLinks, TimeoutChange, ScaleUp, DetachedDisks, OutdatedDisk, LibraryUpgrade,
     ];
 
     /// <summary>The faults of <see cref="Swarm.WithWorkload"/>. There they last for moments, and their weights do not count.</summary>

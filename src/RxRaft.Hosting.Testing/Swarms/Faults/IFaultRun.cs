@@ -38,6 +38,9 @@ internal interface IOperator
     /// <summary>Restarts processes with a change. Some may be left for the next call.</summary>
     void Roll(List<SwarmProcess> processes, Action<SwarmProcess> change);
 
+    /// <summary>Starts or restarts nodes with a change by which they join the cluster.</summary>
+    void ScaleUp(List<SwarmProcess> nodes, Action<SwarmProcess> change);
+
     /// <summary>Ends the faults that can keep the cluster from serving.</summary>
     void RepairCluster();
 

@@ -142,9 +142,9 @@ internal sealed class Operator(SwarmRun run) : IOperator
     public void ChangeMembers(Incident incident)
     {
         var old = incident.Choose<SwarmProcess>(Site.Members);
-        var spare = Site.Processes.Single(process => !process.IsDeployed);
+        var spare = Site.Processes.First(process => !process.IsDeployed);
         run.Trace.Add($"the operator adds {spare}, and removes {old}");
-        (spare.HasNextRelease, spare.FeatureLevelLimit) = (old.HasNextRelease, old.FeatureLevelLimit);
+        CopyRelease(old, spare);
         if (incident.Random.NextBool(0.4)) AddStoppedNode(spare);
         spare.IsDeployed = true;
         if (incident.Random.NextBool(0.3)) Require($"add {spare} as a learner", operations => operations.AddLearnerAsync(spare.Node));
@@ -155,13 +155,31 @@ internal sealed class Operator(SwarmRun run) : IOperator
             old.IsDeployed = false;
             old.Crash();
         }
-        Require($"remove {old}", operations => operations.RemoveMemberAsync(old.Node));
-        old.IsDeployed = false;
-        WhileStopped([old], () => Site.Cluster.WipeStorage(old.Node));
-        Site.EndAll(fault => fault.Affects(old));
+        Retire(old);
 
         // The guide lets the old node stay in Peers for a while.
         if (incident.Random.NextBool(0.5)) UpdatePeers();
+    }
+
+    /// <remarks>It then scales down again, because the rules of a test are written for its number of nodes.</remarks>
+    public void ScaleUp(List<SwarmProcess> nodes, Action<SwarmProcess> change)
+    {
+        var (model, spares) = (Site.Members[0], nodes.FindAll(node => !node.IsDeployed));
+        var formerMembers = spares.FindAll(spare => spare.StartCount > 0);      // a removed node does not join by its list
+        run.Trace.Add($"the operator starts {string.Join(", ", spares)} with a list of all nodes");
+        foreach (var spare in spares)
+        {
+            CopyRelease(model, spare);
+            change(spare);
+            spare.IsDeployed = true;
+        }
+        foreach (var member in nodes.Except(spares)) Restart(member, () => change(member));
+        foreach (var node in formerMembers) Require($"add {node}", operations => operations.AddMemberAsync(node.Node));
+        RequireStatus("see the new voters", status => status.Members.Count(member => member.IsVoter) == Site.Members.Count);
+
+        run.Trace.Add("the operator scales down");
+        spares.ForEach(Retire);
+        UpdatePeers();
     }
 
     /// <summary>Lists exactly the current members in the <c>Peers</c> for the next starts.</summary>
@@ -230,6 +248,9 @@ internal sealed class Operator(SwarmRun run) : IOperator
         if (!holds) throw new RaftRequestException(RequestFailure.Rejected, problem);
     }
 
+    private static void CopyRelease(SwarmProcess from, SwarmProcess to) =>
+        (to.HasNextRelease, to.FeatureLevelLimit) = (from.HasNextRelease, from.FeatureLevelLimit);
+
     /// <summary>Takes the ids from the tables of <c>rxraft parts</c>.</summary>
     private static async Task<List<(string Part, LeaseId Id)>> ListLeasesAsync(RaftOperations operations)
     {
@@ -251,6 +272,15 @@ internal sealed class Operator(SwarmRun run) : IOperator
             var status = await operations.GetStatusAsync();
             if (status.Members.Any(member => member.Id == spare.Node.Value)) await operations.RemoveMemberAsync(spare.Node);
         });
+    }
+
+    /// <summary>Removes a member, and makes it a spare node with an empty disk.</summary>
+    private void Retire(SwarmProcess node)
+    {
+        Require($"remove {node}", operations => operations.RemoveMemberAsync(node.Node));
+        node.IsDeployed = false;
+        WhileStopped([node], () => Site.Cluster.WipeStorage(node.Node));
+        Site.EndAll(fault => fault.Affects(node));
     }
 
     private void Fail(string step) => run.Abort(RuleKind.Liveness, Rule, $"the operator cannot {step}: {lastProblem}");

@@ -55,6 +55,11 @@ internal sealed class HastyOperator(IFaultRun run, SeededRandom random, bool may
         foreach (var process in processes.FindAll(_ => random.NextBool(0.7))) Restart(process, () => change(process));
     }
 
+    public void ScaleUp(List<SwarmProcess> nodes, Action<SwarmProcess> change)
+    {
+        foreach (var node in nodes) Restart(node, () => change(node));
+    }
+
     public void RepairCluster()
     {
         run.Fleet.EndAll(incident => incident.Duration is not null);
