@@ -11,6 +11,9 @@ internal class WorkTracker
     /// <summary>Announces work that is registered, and so should run in some process.</summary>
     public virtual void Expect(string name) { }
 
+    /// <summary>Announces that this process owns work which it will start only after a wait.</summary>
+    public virtual void Own(WorkId work) { }
+
     /// <summary>Calls work on this thread.</summary>
     /// <param name="work">Null for code that is not the application's.</param>
     public virtual Task RunAsync(WorkId? work, Func<Task> run) => run();

@@ -111,7 +111,12 @@ internal sealed class StartOnceGroup(IServiceProvider provider, string name) : S
 
     private async Task RunAsync(WorkContext context, CancellationToken stop)
     {
-        if (!hasLocalCluster) await Task.Delay(ExitTime, Process.Time, stop).ConfigureAwait(false);
+        if (!hasLocalCluster)
+        {
+            Workers.Services.TrackOwnership(Id);
+            await Task.Delay(ExitTime, Process.Time, stop).ConfigureAwait(false);
+        }
+
         if (!context.Lease.IsHeld()) return;
 
         var isFirst = TryActivate(context);

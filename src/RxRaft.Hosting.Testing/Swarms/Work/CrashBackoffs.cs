@@ -31,13 +31,16 @@ internal sealed class CrashBackoffs(Site site)
     /// <summary>Returns the time from which a limit counts that may depend on any work: its start, or the end of a later wait.</summary>
     public TimeSpan Postpone(TimeSpan start) => Durations.Min(Durations.Max(start, lastWait), start + MaxSpacing);
 
-    public void OnStarted(TrackedWork work)
+    public void OnOwned(TrackedWork work)
     {
         if (work.IsHeldByProcess || !(work.Id!.LeaseLifetime > TimeSpan.Zero)) return;
 
         var id = work.Id with { LeaseLifetime = null };
         var streak = owners[id] = owners.GetValueOrDefault(id) ?? [];
         streak.RemoveAll(owner => owner.Process == work.Process);
+
+        // Before the first death the cluster does not wait for an owner's answer, so it may count one that never started the work.
+        if (site.Incidents is not [] && streak.TrueForAll(IsReachable)) streak.Add(new(Process: null, StartedAt: clock));
         streak.Add(new(work.Process, StartedAt: clock) { ReachableSince = clock });
     }
 
@@ -61,11 +64,12 @@ internal sealed class CrashBackoffs(Site site)
     private bool MayWait(List<Owner> streak) => streak.Count >= MinDeaths && !IsReachable(streak[^1])
         && clock - streak[^1].StartedAt < Durations.Min(FirstSpacing * (1 << Math.Min(streak.Count - MinDeaths, 10)), MaxSpacing);
 
-    private bool IsReachable(Owner owner) => !owner.Process.HasEnded && site.Find(owner.Process.Name).IsHealthy;
+    private bool IsReachable(Owner owner) => owner.Process is { HasEnded: false } process && site.Find(process.Name).IsHealthy;
 
     private bool HasSurvived(Owner owner) => clock - owner.ReachableSince >= ReturnTime;
 
-    private sealed record Owner(VirtualProcess Process, TimeSpan StartedAt)
+    /// <param name="Process">Null for an owner that may have died before its start.</param>
+    private sealed record Owner(VirtualProcess? Process, TimeSpan StartedAt)
     {
         public TimeSpan ReachableSince { get; set; }
     }
