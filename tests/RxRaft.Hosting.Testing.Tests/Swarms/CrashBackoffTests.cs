@@ -3,7 +3,6 @@ using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using RxRaft.Coordination;
 using RxRaft.Testing;
 using static RxRaft.Hosting.Swarms.CounterSwarm;
 
