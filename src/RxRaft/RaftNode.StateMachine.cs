@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Collections.Generic;
 using System.Reactive.Subjects;
+using System.Runtime.CompilerServices;
 using System.Threading;
 using System.Threading.Tasks;
 
@@ -25,6 +26,7 @@ public class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<TState,
         var runtime = machines.Runtime;
         StateMachine = stateMachine;
         keyLimit = new(() => runtime.View.Now);
+        Shortages = new(runtime.View, isMeasuring: () => Applier!.Meter is { IsOutrun: true }, key => Applier!.FindOutcome(key));
         var proposing = runtime.Options.IsDeterminismChecked ? new VerifiedCommands<TState, TCommand, TResult>(stateMachine) : stateMachine;
         var channel = CreateChannel(runtime.Clients);
         client = new(channel);
@@ -36,19 +38,24 @@ public class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<TState,
         LiveQueries = StartLiveQueries();
         observables = new(runtime.Clients, runtime.Threads.Observers, runtime.Options.RequestTimeout, runtime.Observers.ReportFailure);
         localQueries = new(Queries, LiveQueries, runtime.Clients.Internal, runtime.Threads.Observers, observables);
-        var sampled = AddChecks(stateMachine, runtime);
         var settings = runtime.Options.Protocol;
+        var finding = new StrongBox<string?>();
         Applier = new(
-            runtime.Options.Simulation.Decorator?.Decorate(Id, stateMachine) ?? sampled, runtime.Clients.Pending, states, machines.Progress,
-            runtime.Threads.StateMachine, Feed, new(settings.Limits.IdempotencyLimit, keyLimit), part)
+            runtime.Options.Simulation.Decorator?.Decorate(Id, stateMachine) ?? AddChecks(stateMachine, runtime, finding),
+            runtime.Clients.Pending, states, machines.Progress, runtime.Threads.StateMachine, Feed,
+            new(settings.Limits.IdempotencyLimit, keyLimit), part)
         {
             MaxVerifiedBytes = settings.Snapshots.MaxVerifiedBytes,
-            DryRunMachine = AddChecks(stateMachine, runtime),
+            DryRunMachine = AddChecks(stateMachine, runtime, finding: new()),
             Meter = machines.Memory.IsLimited ? CreateMeter() : null,
             Time = runtime.Options.Time,
             Timers = new(
-                new(sampled, runtime.Clients, runtime.View, part), runtime.View, runtime.Threads.Timers, runtime.Report,
-                problem => machines.TimerAlarm.Set(part, problem)),
+                new(AddChecks(stateMachine, runtime, finding), runtime.Clients, runtime.View, part), runtime.View, runtime.Threads.Timers,
+                runtime.Report, (kind, problem) => machines.TimerAlarm.Set(part, kind, problem))
+            {
+                StartLookahead = (lookahead, onEnded) =>
+                    runtime.Threads.StartLookahead(() => lookahead.Run(runtime.Options.Simulation.EndLookahead, onEnded)),
+            },
         };
 
         StateMeter<TState> CreateMeter() => new(
@@ -56,7 +63,7 @@ public class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<TState,
             runtime.Threads.Timers, runtime.Threads.LeaderWork);
 
         LocalChannel<TState, TCommand, TResult> CreateChannel(ClientRequests requests) =>
-            new(runtime.View, requests, proposing, () => ElapsedTime, () => KeyCapacity, FindLackOfRoom, part);
+            new(runtime.View, requests, proposing, () => ElapsedTime, () => KeyCapacity, Shortages, part);
     }
 
     /// <inheritdoc/>
@@ -77,6 +84,8 @@ public class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<TState,
     internal string Part => Applier.Part;
 
     private protected override bool OwnsNode => Part == PartLevel.Main;
+
+    internal ShortageGate<TResult> Shortages { get; }
 
     internal QueryTable<TState, TCommand, TResult> Queries { get; }
 
@@ -111,7 +120,7 @@ public class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<TState,
     /// <exception cref="CommandFailedException">The state machine threw an exception for the command.</exception>
     /// <exception cref="ResultLostException">An earlier attempt or request has applied the command, and its result is gone.</exception>
     /// <exception cref="RaftRequestException">
-    /// The command was rejected: its feature level is not active, a disk or the state is full, or the node has stopped applying or
+    /// The command was rejected: its feature level is not active, a disk, a log or the state is full, or the node has stopped applying or
     /// was removed. Or <see cref="CommonNodeOptions.RequestTimeout"/> has passed, a retry was rejected, or the cluster has dropped the
     /// node's session. Unless <see cref="RaftException.IsRetrySafe"/> is true, the command may have been applied.
     /// </exception>
@@ -308,18 +317,15 @@ public class RaftNode<TState, TCommand, TResult> : RaftNode, IRaftClient<TState,
     internal Task<TResult> ProposeInternalAsync(TCommand command, CancellationToken cancellationToken) =>
         internalClient.Propose(command, null, CommandProposer<TCommand, TResult>.WholeResult, onTimeout: null, cancellationToken);
 
-    /// <inheritdoc cref="StateQuota.FindRefusal"/>
-    internal RequestOutcome? FindLackOfRoom() => StateQuota.FindRefusal(State, Part)
-        ?? (Applier.Meter is { IsOutrun: true } ? new RequestOutcome.Busy($"{Id} is measuring its state, which may be full") : null);
-
     /// <summary>Returns the state machine with the checks of a real node. A simulation has its own.</summary>
-    private static IStateMachine<TState, TCommand, TResult> AddChecks(IStateMachine<TState, TCommand, TResult> machine, NodeRuntime runtime)
+    private static IStateMachine<TState, TCommand, TResult> AddChecks(
+        IStateMachine<TState, TCommand, TResult> machine, NodeRuntime runtime, StrongBox<string?> finding)
     {
         var options = runtime.Options;
         if (options.Simulation.IsSimulated || !(options.IsDeterminismChecked || machine.AllowsMutableTypes)) return machine;
 
         var depth = options.IsDeterminismChecked ? CheckDepth.SmallStates : CheckDepth.ChangesInPlace;
-        return new SampledStateMachine<TState, TCommand, TResult>(machine, depth, () => runtime.View.Now);
+        return new SampledStateMachine<TState, TCommand, TResult>(machine, depth, () => runtime.View.Now, finding);
     }
 
     private LiveQueries<TState, TCommand, TResult> StartLiveQueries()

@@ -24,6 +24,9 @@ internal sealed class SettingsStateMachine()
 
     public override SettingsState InitialState => SettingsState.Empty;
 
+    // All commands pass a shortage: the state has a limit of its own, and a setting may be the remedy.
+    public override bool FreesMemory(SettingsCommand command) => true;
+
     public override (SettingsState State, SettingsResult Result) Apply(SettingsState state, SettingsCommand command, ApplyContext context)
     {
         return command switch

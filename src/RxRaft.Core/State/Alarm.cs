@@ -9,7 +9,7 @@ public sealed record Alarm(AlarmKind Kind, string Message)
     internal string DescribeForClients() => $"Alarm {Kind}: " + (MayQuoteData ? "the node's log names the cause" : Message);
 
     private bool MayQuoteData => Kind == AlarmKind.ApplyStopped || Kind == AlarmKind.StateMachineStalled || Kind == AlarmKind.TimerStuck
-        || Kind == AlarmKind.OutboxStuck || Kind == AlarmKind.UpgradeFailed;
+        || Kind == AlarmKind.TimerHangs || Kind == AlarmKind.OutboxStuck || Kind == AlarmKind.UpgradeFailed;
 }
 
 /// <summary>The kind of an <see cref="Alarm"/>. A part can declare further kinds.</summary>
@@ -91,8 +91,8 @@ public sealed record AlarmKind(string Name)
     public static readonly AlarmKind StateNearlyFull = new(nameof(StateNearlyFull));
 
     /// <summary>
-    /// The states have reached <see cref="Limits.MaxStateBytes"/>. If this node leads or the quorum needs it, the commands of large parts
-    /// are rejected unless they free memory. Ends below 15/16 of the limit.
+    /// The states have reached <see cref="Limits.MaxStateBytes"/>. If this node leads or the quorum needs it, commands are rejected
+    /// unless they are essential. Ends below 15/16 of the limit.
     /// </summary>
     /// <remarks>
     /// Remove data. If the commands that remove it are rejected, run <c>rxraft admit</c> first. Or restart the nodes one by one with more
@@ -113,6 +113,13 @@ public sealed record AlarmKind(string Name)
     /// or look for other alarms and for overload. The leader tries again at least every 10 s.
     /// </remarks>
     public static readonly AlarmKind TimerStuck = new(nameof(TimerStuck));
+
+    /// <summary>The leader has tried the command of a timer, and that has not returned for 10 s. Other commands continue.</summary>
+    /// <remarks>
+    /// The timers of that state machine wait, and the leader hands over once. Let the command do less in one step. If it never returns,
+    /// remove its item with another command, and restart the nodes that have this alarm.
+    /// </remarks>
+    public static readonly AlarmKind TimerHangs = new(nameof(TimerHangs));
 
     /// <summary>
     /// This node's wall clock differs by more than 2 s from that of the majority, which is used instead, or no majority agrees.
@@ -207,7 +214,7 @@ public sealed record AlarmKind(string Name)
         IdentityRejected, SnapshotFailed, StateDiverged, ApplyStopped, StateMachineStalled, UpgradeFailed, LowDiskSpace,
         IncomingSnapshotDropped, TimerStuck, WallClockDisagrees, OutboxStuck, OutboxPaused, RestoreUnconfirmed, CertificateRefused,
         CertificateExpiring, MemberUnreachable, NoLeaderWork, LeaderWorkFailing, LeaderWorkStuck, TimeoutsTooShort, WritesStalled,
-        SnapshotDamaged, LogDamaged, ReplayDiffers, ClientLimitReached, StateNearlyFull, StateFull,
+        SnapshotDamaged, LogDamaged, ReplayDiffers, ClientLimitReached, StateNearlyFull, StateFull, TimerHangs,
     }.AsSeq();
 
     /// <summary>Returns the name.</summary>

@@ -10,9 +10,12 @@ public enum DiskSpace
     /// <summary>More than the reserve is free.</summary>
     Sufficient = 1,
 
-    /// <summary>Less than the reserve is free. As leader, the node rejects commands; as follower, it still stores them.</summary>
+    /// <summary>Less than the reserve is free. If the cluster needs this node, it accepts only essential commands.</summary>
     Low = 2,
 
+    /// <summary>The reserve is used up. If the cluster needs this node, it accepts no commands. The node stores those in flight.</summary>
+    Critical = 3,
+
     /// <summary>The log can hardly grow any more. The node does not store commands even as follower.</summary>
-    Exhausted = 3,
+    Exhausted = 4,
 }

@@ -45,9 +45,8 @@ public sealed record Limits
 
     /// <summary>
     /// The maximum memory of the states of all state machines together, in bytes, as the node estimates it. At the limit, commands are
-    /// rejected with <see cref="RejectionCause.StateFull"/> unless they free memory. Commands in flight may exceed it. Default: null, which
-    /// means 3/8 of the memory of the process, or down to 1/4 if the check of a snapshot must copy the state. In virtual time, null means
-    /// no limit.
+    /// rejected with <see cref="RejectionCause.StateFull"/> unless they are essential. Commands in flight may exceed it. Default: null,
+    /// which means a quarter of the memory of the process. In virtual time, null means no limit.
     /// </summary>
     public long? MaxStateBytes { get; init; }
 

@@ -23,4 +23,10 @@ public sealed record PreferenceState(Option<NodeId> LastLeader, MonotonicTime Le
 
     /// <summary>Whether the latest such stall has begun in that time. The one that has caused a hand-over is never tolerated.</summary>
     public bool IsStallRepeated { get; init; }
+
+    /// <summary>The term in which this node has last handed over because it was saturated.</summary>
+    public Term SaturatedTerm { get; init; }
+
+    /// <summary>Until then it does not do so in a later term. A load that returns with the leadership is that of any leader.</summary>
+    public MonotonicTime ToleratesLoadUntil { get; init; }
 }

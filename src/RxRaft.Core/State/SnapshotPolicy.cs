@@ -31,7 +31,7 @@ public sealed record SnapshotPolicy
     /// <summary>
     /// The size of the log that a node may keep in memory, in bytes as counted by <see cref="LogEntry.Size"/>. At three quarters
     /// of it, the node takes a snapshot, however large its state is. At the limit, commands wait for it; after 10 s, or if it has
-    /// failed, the node stores no more of them. Above 0.
+    /// failed, only essential commands pass, up to one and a half times the limit. Above 0.
     /// Default: null, which means an eighth of the memory of the process, and at most 1 GiB.
     /// </summary>
     public long? MaxLogBytes { get; init; }

@@ -22,7 +22,7 @@ public sealed record SpaceState(
     public bool IsShort => Disk >= DiskSpace.Low;
 }
 
-/// <summary>Why a node has no room for more commands.</summary>
+/// <summary>Why a node has no room for ordinary commands.</summary>
 /// <remarks>The numbers are part of the formats of messages and journals, and must not change.</remarks>
 [Experimental("RXRAFT001")]
 public enum Shortage
@@ -36,6 +36,12 @@ public enum Shortage
     /// <summary>Its log has reached <see cref="SnapshotPolicy.MaxLogBytes"/>, and no snapshot can shorten it.</summary>
     FullLog = 2,
 
-    /// <summary>Its states have reached <see cref="Limits.MaxStateBytes"/>. Unlike the others, this stops only some commands.</summary>
+    /// <summary>Its states have reached <see cref="Limits.MaxStateBytes"/>.</summary>
     FullState = 3,
+
+    /// <summary>The reserve of its disk is used up. Unlike the ones above, this also stops essential commands.</summary>
+    ExhaustedDisk = 4,
+
+    /// <summary>Its full log has grown by another half. That also stops essential commands.</summary>
+    ExhaustedLog = 5,
 }

@@ -21,7 +21,7 @@ public sealed record StateMachineStatus(StateMachineLoad Load, bool IsSaturated,
 }
 
 /// <summary>Work that blocks a state machine.</summary>
-/// <param name="Index">The entry that the work belongs to; zero for work without an entry, such as a read.</param>
+/// <param name="Index">The entry that the work belongs to; zero for work that other nodes do not do, such as a read.</param>
 /// <param name="Description">An English noun phrase for the log, such as <c>the command at #7 (Add 5)</c>.</param>
 [Experimental("RXRAFT001")]
 public sealed record StalledWork(LogIndex Index, string Description)
@@ -39,7 +39,7 @@ public sealed record StalledWork(LogIndex Index, string Description)
 [Experimental("RXRAFT001")]
 public readonly record struct ApplyProgress(LogIndex LastApplied, StateMachineLoad Load)
 {
-    /// <summary>Whether a run of its leader work ignores its cancellation, so that it could not start that work again.</summary>
+    /// <summary>Whether its leader work or the command of a timer hangs, so that it could not start that work again.</summary>
     public bool HasStuckWork { get; init; }
 }
 
@@ -54,7 +54,7 @@ public enum StateMachineLoad
     /// <summary>It had more work than that.</summary>
     Busy = 1,
 
-    /// <summary>It was saturated within 10 s, or as the leader within a minute: see <see cref="StateMachineStatus.IsSaturated"/>.</summary>
+    /// <summary>It was saturated within 10 s: see <see cref="StateMachineStatus.IsSaturated"/>.</summary>
     Saturated = 2,
 
     /// <summary>

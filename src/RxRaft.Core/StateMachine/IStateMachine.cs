@@ -68,9 +68,9 @@ public interface IStateMachine<TState, TCommand, TResult>
     /// <remarks>Runs on the thread of the caller that proposes the command.</remarks>
     int GetFeatureLevel(TCommand command) => 1;
 
-    /// <summary>Returns whether a command is accepted although the state is full, because it removes data. By default false.</summary>
+    /// <summary>Returns whether a command is essential: accepted although a state, a log or a disk is full. By default false.</summary>
     /// <remarks>
-    /// See <see cref="Limits.MaxStateBytes"/>. It may also be true for a command that can never enlarge the state. Nothing checks that.
+    /// Return true for a command that removes data. It may also be true for one that can never enlarge the state. Nothing checks that.
     /// Only the node that proposes the command asks, on the thread of its caller, so a change needs no feature level.
     /// </remarks>
     bool FreesMemory(TCommand command) => false;
@@ -116,8 +116,8 @@ public interface IStateMachine<TState, TCommand, TResult>
     /// </para>
     /// <para>
     /// Runs on the thread that applies commands, after each batch of them, so it must be quick: take the first item of a sorted collection.
-    /// To find further timers that are due, the leader also calls <see cref="Apply"/> in advance, sometimes with another time in the
-    /// context, and throws that state away. The dry run of <see cref="UpgradeState"/> calls this method on another thread.
+    /// The leader tries each due timer in advance: it calls <see cref="Apply"/> and this method on another thread, sometimes with another
+    /// time in the context, and throws that state away. The dry run of <see cref="UpgradeState"/> also calls this method on another thread.
     /// </para>
     /// </remarks>
     Option<Timer<TCommand>> GetNextTimer(TState state) => None;

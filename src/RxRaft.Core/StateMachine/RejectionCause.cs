@@ -82,8 +82,7 @@ public enum RejectionCause
     LogFull = 30,
 
     /// <summary>
-    /// The state has reached <see cref="Limits.MaxStateBytes"/>, and the command is not one that frees memory. Repeat it when data has been
-    /// removed.
+    /// The state has reached <see cref="Limits.MaxStateBytes"/>, and the command is not essential. Repeat it when data has been removed.
     /// </summary>
     StateFull = 31,
 

@@ -374,6 +374,12 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
 
     internal SimulatedStorage GetStorage(NodeId node) => nodesById[node].Storage;
 
+    /// <inheritdoc cref="ApplyCost.GetTimerCost"/>
+    internal void SlowDownTimers(Func<ReadOnlyMemory<byte>, TimeSpan>? getCost)
+    {
+        foreach (var node in Nodes) nodesById[node].ApplyCost.GetTimerCost = getCost;
+    }
+
     internal PersistentState GetDurableState(NodeId node) => nodesById[node].Storage.DurableState;
 
     /// <summary>Whether all first members have a configuration in their storage, or had one when this was read before.</summary>

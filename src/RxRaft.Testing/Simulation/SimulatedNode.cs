@@ -47,7 +47,7 @@ internal sealed class SimulatedNode
         ClockRate = random.NextBetween(1 - maxDeviation, 1 + maxDeviation);
         clockScheduler = new DriftingScheduler(processScheduler, ClockRate);
         applyScheduler = new PausingScheduler(clockScheduler);
-        ApplyCost = new(applyScheduler);
+        ApplyCost = new(applyScheduler, clockScheduler);
         stopwatch = clockScheduler.StartStopwatch();
         Storage = new SimulatedStorage(clockScheduler, random.Fork(), options.Storage);
         Storage.Initialize(Deployment.AddBootstrap(PersistentState.Empty), default);

@@ -158,7 +158,7 @@ internal sealed class SimulatedStorage(IScheduler scheduler, SeededRandom random
     private TimeSpan DrawLatency() => random.NextBetween(faults.MinLatency, faults.MaxLatency) + ExtraLatency;
 
     private bool IsOutOfSpace() =>
-        Space.Value == RxRaft.DiskSpace.Exhausted || (Space.Value == RxRaft.DiskSpace.Low && random.NextBool(0.3));
+        Space.Value >= RxRaft.DiskSpace.Critical || (Space.Value == RxRaft.DiskSpace.Low && random.NextBool(0.3));
 
     /// <summary>Whether an alarm quotes the error that this storage raises when it is full.</summary>
     public static bool IsCausedByFullDisk(Alarm alarm) =>

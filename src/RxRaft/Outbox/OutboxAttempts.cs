@@ -59,6 +59,7 @@ internal sealed class OutboxAttempts<T>(NodeRuntime node, Term term, TimeSpan ti
         using var timer = node.Threads.Timers.Schedule(timeout, Cancel);
         try
         {
+            using var scope = new EssentialScope();
             await Handle(item, term.ToFencingToken(), cancellation.Token).ContinueInline();
         }
         catch (OperationCanceledException cancelled) when (cancellation.IsCancellationRequested)

@@ -40,13 +40,6 @@ internal abstract class ClientCommand<TResult> : PendingRequest<TResult>
         (Session, Request, attemptsWithEffect) = (null, default, 0);
     }
 
-    /// <summary>Ends an attempt that was never sent, because a request that it depends on did not succeed.</summary>
-    /// <param name="outcome">The outcome of that request.</param>
-    public void EndUnsent<T>(RequestOutcome<T> outcome) => OnOutcome(
-        outcome is RequestOutcome<T>.Unknown
-            ? new RequestOutcome<TResult>.NotLeader(None)
-            : outcome.Map<TResult>(_ => throw Unreachable.Case(outcome)));
-
     /// <summary>Runs the next action of an attempt when a task has completed. If either fails, so does the attempt.</summary>
     public void ContinueAfter<T>(Task<T> task, Action<T> next) => _ = RunAfter(task, next);
 

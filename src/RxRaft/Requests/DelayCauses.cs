@@ -15,8 +15,8 @@ internal static class DelayCauses
     public static string? FindObstacle(NodeState state)
     {
         var shortage = SpaceShortage.GetOfCluster(state);
-        return shortage == Shortage.Disk ? "commands are rejected, because nodes are short of disk space"
-            : shortage == Shortage.FullLog ? "commands are rejected, because logs are full"
+        return SpaceShortage.IsOfDisk(shortage) ? "commands are rejected, because nodes are short of disk space"
+            : SpaceShortage.IsOfLog(shortage) ? "commands are rejected, because logs are full"
             : state.StateMachine.Stall.IsSome ? "requests wait, because its state machine is stalled"
             : state.HasAlarm(AlarmKind.WritesStalled) ? "commands wait, because writes to disk have stalled"
             : null;

@@ -6,10 +6,9 @@ namespace RxRaft;
 /// <summary>Carries the attempts of callers in this process to their node.</summary>
 /// <param name="getElapsedTime">Returns the <see cref="ApplyContext.ElapsedTime"/> of the last entry that the node has applied.</param>
 /// <param name="getKeyCapacity">Returns how many idempotency keys fit into the memory.</param>
-/// <param name="findLackOfRoom">Returns the outcome of a command that frees no memory; null if it may be proposed.</param>
 internal sealed class LocalChannel<TState, TCommand, TResult>(
     LocalNodeView node, ClientRequests requests, IStateMachine<TState, TCommand, TResult> stateMachine, Func<TimeSpan> getElapsedTime,
-    Func<int> getKeyCapacity, Func<RequestOutcome?> findLackOfRoom, string part)
+    Func<int> getKeyCapacity, ShortageGate<TResult> gate, string part)
     : ICommandChannel<TCommand, TResult>
 {
     public IRequestChannel Requests => requests;
@@ -23,6 +22,9 @@ internal sealed class LocalChannel<TState, TCommand, TResult>(
     public PreparedCommand Prepare(TCommand command, string? idempotencyKey)
     {
         var prepared = PreparedCommand.Create(stateMachine, command, requests.Queue);
+
+        // RxRaft's own commands are essential. An item of an outbox that could not be marked as done would be sent again.
+        if (requests == requests.Internal || EssentialScope.IsActive) prepared = prepared with { IsEssential = true };
         return idempotencyKey is null ? prepared : prepared with { Key = new(idempotencyKey, CallStart: node.Now) };
     }
 
@@ -38,14 +40,11 @@ internal sealed class LocalChannel<TState, TCommand, TResult>(
 
     public void Send(ClientCommand<TResult> command)
     {
-        if (FindRefusal(command.Prepared) is { } refusal) command.OnOutcome(RequestOutcome<TResult>.From(refusal));
-        else if (command.Prepared.FindMissingLevel(node.State, part) is null) Submit(command);
+        if (gate.TryEnd(command, command.Prepared.IsEssential, command.Prepared.Key?.Text, requests)) return;
+
+        if (command.Prepared.FindMissingLevel(node.State, part) is null) Submit(command);
         else CheckLevelAndSubmit(command);
     }
-
-    /// <remarks>RxRaft's own commands pass. An item of an outbox that could not be marked as done would be sent again.</remarks>
-    private RequestOutcome? FindRefusal(PreparedCommand command) =>
-        command.FreesMemory || requests == requests.Internal ? null : findLackOfRoom();
 
     private void Submit(ClientCommand<TResult> command) => requests.Propose(command, command.Prepared.Key is var (text, callStart)
         ? PreparedCommand.CreateKey(text, node.State.Options, getKeyCapacity(), getElapsedTime(), callAge: node.Now - callStart)

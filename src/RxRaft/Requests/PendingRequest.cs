@@ -54,6 +54,13 @@ internal abstract class PendingRequest<T> : IPendingRequest, IThreadPoolWorkItem
         OnOutcome(attemptOutcome);
     }
 
+    /// <summary>Ends an attempt that was never sent, because a request that it depends on did not succeed.</summary>
+    /// <param name="outcome">The outcome of that request.</param>
+    public void EndUnsent<TOther>(RequestOutcome<TOther> outcome) => OnOutcome(
+        outcome is RequestOutcome<TOther>.Unknown
+            ? new RequestOutcome<T>.NotLeader(None)
+            : outcome.Map<T>(_ => throw Unreachable.Case(outcome)));
+
     public void CancelIfRequested()
     {
         var token = CancellationToken;

@@ -13,8 +13,8 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
     /// <summary>Null if the caller gave none.</summary>
     public CommandKey? Key { get; init; }
 
-    /// <summary>Whether a full state does not stop it. Only a node sets this, never a remote client.</summary>
-    public bool FreesMemory { get; init; }
+    /// <summary>Whether it passes the <see cref="ShortageGate{TResult}"/>. Only a node sets this, never a remote client.</summary>
+    public bool IsEssential { get; init; }
 
     /// <summary>Serializes a command into the memory of a queue, but does not add it to that queue.</summary>
     /// <remarks>Also deserializes the command, so that the caller gets the exception. Otherwise every node would stop applying.</remarks>
@@ -23,7 +23,7 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
         IStateMachine<TState, TCommand, TResult> stateMachine, TCommand command, RequestQueue queue, ReadOnlyMemory<byte> source = default)
     {
         var bytes = Serialize(stateMachine.CommandSerializer, command, queue, source);
-        return new(bytes, GetFeatureLevel(stateMachine, command)) { FreesMemory = stateMachine.FreesMemory(command) };
+        return new(bytes, GetFeatureLevel(stateMachine, command)) { IsEssential = stateMachine.FreesMemory(command) };
     }
 
     /// <summary>Returns the level that a command needs, according to the program that has created or read it.</summary>
@@ -49,6 +49,9 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
             CallAge = new((long)(callAge.Ticks / (1 - settings.ClockDriftBound))),     // saturates
         };
 
+    /// <summary>Returns the <see cref="IdempotencyKey.Hash"/> of a caller's key.</summary>
+    public static UInt128 Hash(string text) => BinaryPrimitives.ReadUInt128BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
+
     /// <summary>Says why the cluster cannot take the command yet; null if it can. Committed levels never fall, so null is final.</summary>
     public string? FindMissingLevel(NodeState state, string part) =>
         FeatureLevel > 1 && FeatureLevel > state.CommittedMetadata.GetFeatureLevel(part)
@@ -73,8 +76,6 @@ internal readonly record struct PreparedCommand(ReadOnlyMemory<byte> Bytes, int 
             throw new ArgumentException($"The command cannot be serialized: {failure.Message}", nameof(command), failure);
         }
     }
-
-    private static UInt128 Hash(string text) => BinaryPrimitives.ReadUInt128BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
 }
 
 /// <summary>The idempotency key of a command, as its caller gave it.</summary>

@@ -36,6 +36,9 @@ internal interface INodeThreads : IRequestThreads
     /// <summary>Starts the handler of an outbox item. On real threads it may block, also after an <c>await</c>.</summary>
     void StartHandler(Action handler) => LeaderWork.Schedule(handler);
 
+    /// <summary>Starts the search for due timers. It may block, and needs no thread pool, because leases expire by timers.</summary>
+    void StartLookahead(Action search) => LeaderWork.Schedule(search);
+
     /// <summary>Cancels the token of the leader's work at once. Its callbacks may run later.</summary>
     void CancelLeaderWork(CancellationTokenSource source);
 

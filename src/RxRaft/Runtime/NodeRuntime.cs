@@ -156,7 +156,7 @@ internal sealed class NodeRuntime : IDisposable
         var busyLinks = transport.BusyLinks.Select(Input (peer) => new Input.LinkBusy(peer));
         var foreignPeers = transport.ForeignPeers.Select(Input (peer) => new Input.ForeignPeerFound(peer));
         var alarms = transport.Alarms.Prepend([]).Buffer(2, 1).SelectMany(pair => FindAlarmChanges(pair[0], pair[^1]));
-        var measurements = monitor?.Run(Threads.Node, () => View.State.Role is Role.Leader, wallClock) ?? WatchWallClock();
+        var measurements = monitor?.Run(Threads.Node, wallClock) ?? WatchWallClock();
         var reachability = new ReachabilityMonitor(transport, () => View.State).Run(Threads.Node);
         return new InputSources(
             Local: Seq(

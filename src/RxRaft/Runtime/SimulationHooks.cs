@@ -22,6 +22,9 @@ internal sealed record SimulationHooks
     /// </summary>
     public Func<TimeSpan>? DrawQueryCost { get; init; }
 
+    /// <summary>Gets the commands that a leader has applied in advance, and their use. A simulation delays that by their cost.</summary>
+    public Action<Seq<Proposal>, Action> EndLookahead { get; init; } = static (_, use) => use();
+
     /// <summary>The highest library level of the node. A higher one imitates a later version of RxRaft.</summary>
     public int MaxLibraryLevel { get; init; } = ClusterMetadata.MaxLibraryLevel;
 

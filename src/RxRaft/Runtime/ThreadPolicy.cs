@@ -22,7 +22,7 @@ namespace RxRaft;
 /// timers; snapshots              a thread each
 /// the leader's work              the thread pool
 /// callbacks of its token         a new thread
-/// observers                      the observer threads of the process       another thread runs the other observers
+/// observers; timers in advance   the observer threads of the process       another thread runs the other observers
 /// </code>
 /// The benchmark <c>ablation</c> measures what each of these rules gains.
 /// </remarks>
@@ -110,6 +110,8 @@ internal sealed class ThreadPolicy : INodeThreads, IReaderBorrower, IAsyncDispos
     public void CancelLeaderWork(CancellationTokenSource source) => LostTokens.Cancel([source]);
 
     public void StartHandler(Action handler) => new HandlerContext(Observers.Handlers).Post(_ => handler(), state: null);
+
+    public void StartLookahead(Action search) => Observers.Run(search);
 
     /// <summary>Runs the state machine on a reader that is no longer within a step.</summary>
     /// <returns>False if another thread has taken over its connection.</returns>

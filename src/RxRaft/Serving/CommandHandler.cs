@@ -163,10 +163,9 @@ internal sealed class CommandHandler<TState, TCommand, TResult>(
             Latency = node.Telemetry?.ProposalLatency?.Start(),
         };
         if (node.Telemetry is { MeasuresProposals: true } telemetry) _ = telemetry.MeasureProposalAttempt(attempt.ObserveAttempt);
-        if (!prepared.FreesMemory && node.FindLackOfRoom() is { } refusal)
-            attempt.OnOutcome(RequestOutcome<TResult>.From(refusal));
-        else
-            machine.Requests.Enqueue(attempt, new Payload.Command(request, command.FirstUnanswered, prepared.Bytes) { Key = key });
+        if (node.Shortages.TryEnd(attempt, prepared.IsEssential, command.Key?.Text, machine.Requests)) return;
+
+        machine.Requests.Enqueue(attempt, new Payload.Command(request, command.FirstUnanswered, prepared.Bytes) { Key = key });
     }
 
     private Reply CreateResult(TResult result)

@@ -30,6 +30,9 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
     /// <summary>By how much the state can have grown in the current work item.</summary>
     private long newBytes;
 
+    /// <summary>The number of its commands, and the state before the last one.</summary>
+    private (int Count, TState? StateBeforeLast) commands;
+
     /// <summary>Measures the size of the state; by default nothing does.</summary>
     public StateMeter<TState>? Meter { get; init; }
 
@@ -51,6 +54,9 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
     public TState State => replicatedState.State;
 
     public ApplyContext Context => replicatedState.Context;
+
+    /// <summary>Returns the outcome of the command with an idempotency key; null if the key is unknown.</summary>
+    public RequestOutcome<TResult>? FindOutcome(UInt128 key) => replicatedState.Keys.Find(key);
 
     public IStateCopy Copy() =>
         new StateCopy<TState, TCommand, TResult>(stateMachine, replicatedState.ReplicatedState, MaxVerifiedBytes) { Part = part };
@@ -79,7 +85,11 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
     public Input.ApplyStopped? Apply(EntryRun run)
     {
         var allocatedBefore = Time.AllocatedBytes;
-        for (var offset = 0; offset < run.Count && stopped is null; offset++) ApplyAndAnswer(run, offset);
+        for (var offset = 0; offset < run.Count && stopped is null; offset++)
+        {
+            if (run.First.Payload is Payload.Command) commands = (commands.Count + 1, State);
+            ApplyAndAnswer(run, offset);
+        }
 
         // A short command can add much, and a state can keep the bytes of a command without a copy.
         if (run.First.Payload is not (Payload.ClockTick or Payload.CheckState))
@@ -98,7 +108,8 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
     {
         keyMemory.OnBatchApplied(replicatedState.Keys, replicatedState.ElapsedTime);
         if (newBytes > 0) Meter?.OnChanged(State, newBytes);
-        newBytes = 0;
+        if (commands.Count > 0) Meter?.OfferSample(commands.StateBeforeLast!, State, commands.Count, newBytes);
+        (newBytes, commands) = (0, default);
         var reports = failedCommands;
         failedCommands = [];
         return reports;

@@ -14,11 +14,8 @@ internal sealed record LoadHistory
     private const int MaxExpectedStall = 10 * 60 * Second;      // of work on the whole state
     private const int MaxRecovery = 10 * Second;
 
-    /// <summary>A load that only the leader has, such as reads, would otherwise move the leadership every few seconds.</summary>
-    private const int LeaderSaturationMemory = 60 * Second;
-
-    /// <summary>Any follower is saturated while it catches up. That must not keep a preferred leader waiting for a minute.</summary>
-    private const int FollowerSaturationMemory = 10 * Second;
+    /// <summary>Any follower is saturated while it catches up. That must not keep a preferred leader waiting for long.</summary>
+    private const int SaturationMemory = 10 * Second;
 
     public static readonly LoadHistory Idle = new();
 
@@ -77,9 +74,5 @@ internal sealed record LoadHistory
         return IsBlocked ? this with { BlockedUntil = Math.Max(BlockedUntil, recoveryEnd) } : this;
     }
 
-    private LoadHistory RememberSaturation()
-    {
-        var memoryEnd = Latest.Time + (Latest.IsLeader ? LeaderSaturationMemory : FollowerSaturationMemory);
-        return IsSaturated ? this with { SaturatedUntil = Math.Max(SaturatedUntil, memoryEnd) } : this;
-    }
+    private LoadHistory RememberSaturation() => IsSaturated ? this with { SaturatedUntil = Latest.Time + SaturationMemory } : this;
 }

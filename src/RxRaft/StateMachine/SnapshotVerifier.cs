@@ -40,19 +40,17 @@ internal sealed class SnapshotVerifier<TState, TCommand, TResult>(
                 "the state was changed in place while it was written: Apply and all readers must copy an object before they change it");
     }
 
-    /// <summary>Estimates the memory of a state, and how much of it the check of a snapshot copies.</summary>
-    public CopySize Measure(TState state)
+    /// <summary>Estimates the bytes that a state needs when it is read from a snapshot.</summary>
+    public long Measure(TState state)
     {
-        var (compared, dictionaries) = (stateMachine.GetComparedValue(state), new LargeDictionaries());
-        var size = ValueDigest.Inspect(compared, "state", dictionaries).Size;
-        if (!dictionaries.CanBeShared || stateMachine.StateSerializer is not SystemTextJsonSerializer<TState>)
-            size = CopySize.Of(size.Whole);
+        var compared = stateMachine.GetComparedValue(state);
+        var size = ValueDigest.Inspect(compared, "state").Size.Whole;
         if (compared is TState) return size;
 
         // The compared value may be only a hash. The rest is not walked, because it may be a cache that other threads change.
         var counter = new SegmentedBuffer(0);
         stateMachine.StateSerializer.Serialize(state, counter);
-        return counter.Length > size.Whole ? CopySize.Of(sizeof(char) * counter.Length) : size;
+        return counter.Length > size ? sizeof(char) * counter.Length : size;
     }
 
     /// <summary>Writes a snapshot. <see cref="VerifyState"/> must follow.</summary>

@@ -26,10 +26,9 @@ internal sealed class StateMachineMonitor(
 
     /// <summary>Emits an input for each change of the status. Subscribe only once.</summary>
     /// <param name="scheduler">Takes the samples. It must never run the state machine.</param>
-    /// <param name="isLeader">Says whether the node is the leader now.</param>
     /// <param name="wallClock">Is read with each sample, which saves a timer of its own.</param>
-    public IObservable<Input> Run(IScheduler scheduler, Func<bool> isLeader, WallClockWatch? wallClock = null) =>
-        TakeSamples(scheduler, isLeader).Publish(samples =>
+    public IObservable<Input> Run(IScheduler scheduler, WallClockWatch? wallClock = null) =>
+        TakeSamples(scheduler).Publish(samples =>
         {
             var clockChanges = samples.Select(Input? (_) => wallClock?.FindChange()).Where(change => change is not null);
             return Measure(samples).Merge(clockChanges.Select(change => change!));
@@ -43,6 +42,8 @@ internal sealed class StateMachineMonitor(
         var percent = 10 * (10 * GetPosition(bytes, whenClosed: snapshot.Size) / Math.Max(1, snapshot.Size));
         return $"restoring the snapshot at {snapshot.LastIncluded} ({percent} % of {TextFormat.Bytes(snapshot.Size)} read)";
     }
+
+    private static StrongBox<StalledWork?> DescribeTimers() => new(new(LogIndex.Zero, "the search for a timer (GetNextTimer)"));
 
     private static long GetPosition(Stream bytes, long whenClosed)
     {
@@ -65,23 +66,23 @@ internal sealed class StateMachineMonitor(
         .Select(Input (status) => new Input.StateMachineMeasured(status));
 
     /// <remarks>Not a periodic timer, which would make up for the samples that a pause has missed.</remarks>
-    private IObservable<StateMachineSample> TakeSamples(IScheduler scheduler, Func<bool> isLeader) =>
+    private IObservable<StateMachineSample> TakeSamples(IScheduler scheduler) =>
         Observable.Create<StateMachineSample>(observer =>
         {
             var sample = StateMachineSample.Initial;
             return new RepeatingTimer(scheduler, SampleInterval, () =>
             {
-                sample = TakeSampleAfter(sample, isLeader());
+                sample = TakeSampleAfter(sample);
                 observer.OnNext(sample);
                 return CountIntervalsAfter(sample) * SampleInterval;
             });
         });
 
-    private StateMachineSample TakeSampleAfter(StateMachineSample previous, bool isLeader)
+    private StateMachineSample TakeSampleAfter(StateMachineSample previous)
     {
         var sample = new StateMachineSample(previous.Time + CountIntervalsAfter(previous), progress.QueuedCount, progress.Position);
         var hasWorked = sample.IsBusy || sample.Position != previous.Position;
-        return sample with { LastWorkTime = hasWorked ? sample.Time : previous.LastWorkTime, IsLeader = isLeader };
+        return sample with { LastWorkTime = hasWorked ? sample.Time : previous.LastWorkTime };
     }
 
     private void NoteBlockedWork(LoadHistory history)
@@ -91,16 +92,18 @@ internal sealed class StateMachineMonitor(
             blockedWork = DescribeWork(history.Latest.Position.Activity, history.Latest.Position.Index);
     }
 
+    /// <remarks>Only work that all nodes do gets an index. For other work, the progress of a follower proves nothing.</remarks>
     private StrongBox<StalledWork?> DescribeWork(StateMachineActivity activity, LogIndex index) => progress.CurrentWork switch
     {
         null => new(),
         _ when activity == StateMachineActivity.Answering =>
-            new(new(index, $"the synchronous continuation of the request at {index}")),
+            new(new(LogIndex.Zero, $"the synchronous continuation of the request at {index}")),
+        _ when activity == StateMachineActivity.CheckingTimers => DescribeTimers(),
         _ when activity == StateMachineActivity.CheckingReplay =>
             new(new(index, $"comparing the state at {index} with that before the restart") { IsExpected = true, IsReplayCheck = true }),
         StateMachineWorkItem.Apply(var entries) => DescribeEntry(entries.Find(entry => entry.Index == index).IfNone(entries[0])),
         StateMachineWorkItem.Read => new(new(LogIndex.Zero, "a read (the function passed to ReadAsync)")),
-        StateMachineWorkItem.CheckTimers => new(new(LogIndex.Zero, "a timer (GetNextTimer, or Apply for its command)")),
+        StateMachineWorkItem.CheckTimers => DescribeTimers(),
         StateMachineWorkItem.TakeSnapshot(var last, _) => new(new(last.Index, $"the start of the snapshot at {last}")),
         StateMachineWorkItem.Restore(var snapshot, var bytes) =>
             new(new(snapshot.LastIncluded.Index, DescribeRestore(snapshot, bytes)) { IsExpected = true }),

@@ -52,4 +52,4 @@ internal sealed class StateMachineProgress
 }
 
 /// <summary>The parts of the work on an entry that run code of the application.</summary>
-internal enum StateMachineActivity { Applying, Answering, CheckingReplay }
+internal enum StateMachineActivity { Applying, Answering, CheckingTimers, CheckingReplay }

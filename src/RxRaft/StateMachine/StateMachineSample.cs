@@ -15,9 +15,6 @@ internal sealed record StateMachineSample(
     /// <summary>The <see cref="Time"/> of the latest sample that has shown work or progress.</summary>
     public long LastWorkTime { get; init; }
 
-    /// <summary>Whether the node was the leader.</summary>
-    public bool IsLeader { get; init; }
-
     public bool IsBusy => Position.CompletedCount < QueuedCount;
 
     /// <summary>Whether it is busy with work that says something about its speed. The check of a replay runs only once.</summary>

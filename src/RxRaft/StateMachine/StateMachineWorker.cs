@@ -55,7 +55,7 @@ internal sealed class StateMachineWorker(
         {
             var results = Process(workItem);
             if (workItem is StateMachineWorkItem.Read read) Interlocked.Add(ref queuedReads, -read.Requests.Count);
-            else replica.CheckTimers(isWakeUp: workItem is StateMachineWorkItem.CheckTimers);
+            else CheckTimers(isWakeUp: workItem is StateMachineWorkItem.CheckTimers);
             replica.OfferUpgrades(dryRuns);
             progress.OnCompleted();
             return results;
@@ -96,6 +96,12 @@ internal sealed class StateMachineWorker(
         var busy = AdmissionControl.CreateBusyOutcome(nameof(Limits.MaxPendingReads), maxQueuedReads);
         foreach (var request in reads) requests.Answer(request, busy);
         return false;
+    }
+
+    private void CheckTimers(bool isWakeUp)
+    {
+        progress.OnStarted(StateMachineActivity.CheckingTimers, LogIndex.Zero);
+        replica.CheckTimers(isWakeUp);
     }
 
     private IObservable<Input> Process(StateMachineWorkItem workItem) => workItem switch

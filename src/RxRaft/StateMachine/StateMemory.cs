@@ -11,37 +11,26 @@ namespace RxRaft;
 internal sealed class StateMemory(long? maxBytes, long memoryBytes, Action<Input> report)
 {
     private readonly Lock gate = new();
-    private readonly SortedDictionary<string, CopySize> parts = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, long> parts = new(StringComparer.Ordinal);
 
     /// <summary>False in virtual time, unless a test sets a limit.</summary>
     public bool IsLimited => maxBytes is not null || memoryBytes < long.MaxValue;
 
-    public long Limit { get; private set; } = maxBytes ?? memoryBytes / 4;
+    /// <remarks>The rest is for the log, the idempotency keys, and a second state while a snapshot is installed or checked.</remarks>
+    public long Limit { get; } = maxBytes ?? memoryBytes / 4;
 
     public long Total { get; private set; }
 
     /// <summary>Records the size of one state.</summary>
-    public void Set(string part, CopySize size)
+    public void Set(string part, long bytes)
     {
         lock (gate)
         {
-            if (parts.TryGetValue(part, out var known) && known == size) return;
+            if (parts.TryGetValue(part, out var known) && known == bytes) return;
 
-            parts[part] = size;
-            var sum = parts.Values.Aggregate((all, next) => all + next);
-            Total = sum.Whole;
-            Limit = maxBytes ?? GetDefaultLimit(sum);
-            report(new Input.StateSizesChanged(new(toSeq(parts.Select(one => new PartSize(one.Key, one.Value.Whole)).ToArray()), Limit)));
+            parts[part] = bytes;
+            Total = parts.Values.Sum();
+            report(new Input.StateSizesChanged(new(toSeq(parts.Select(one => new PartSize(one.Key, one.Value)).ToArray()), Limit)));
         }
-    }
-
-    /// <remarks>
-    /// A node that installs a snapshot has two states and its log. A state that is copied for the check of each snapshot must also stay
-    /// well below the third of the memory that this check allows, or the log could never be shortened again.
-    /// </remarks>
-    private long GetDefaultLimit(CopySize sum)
-    {
-        var copiedShare = (double)sum.Sharing / Math.Max(1, sum.Whole);
-        return (long)(memoryBytes * (3 - copiedShare) / 8);
     }
 }

@@ -7,17 +7,21 @@ namespace RxRaft;
 /// <summary>Measures the state of one state machine in the background, after it has changed. Thread-safe.</summary>
 /// <remarks>
 /// It walks the state itself, because the size of the heap includes garbage and the rest of the application. A walk takes time in
-/// proportion to the state, so it is rare unless the limit could be near.
+/// proportion to the state, so it is rare unless the limit could be near. Two things say how near: what the commands have allocated, and
+/// samples of what they have added. A command that only refers to a large object allocates little, but a restart reads a copy of it.
 /// </remarks>
 /// <param name="measure">Walks a state. It may throw.</param>
 /// <param name="memory">Gets the sizes.</param>
 /// <param name="timers">Ends the pauses, and times the walks.</param>
 /// <param name="background">Runs the walks.</param>
 internal sealed class StateMeter<TState>(
-    string part, Func<TState, CopySize> measure, StateMemory memory, IScheduler timers, IScheduler background) : IDisposable
+    string part, Func<TState, long> measure, StateMemory memory, IScheduler timers, IScheduler background) : IDisposable
 {
     /// <summary>Pauses as multiples of the last walk, which limits the walks to 1 % and to 20 % of a processor.</summary>
     private const int LongPause = 100, ShortPause = 4;
+
+    /// <summary>The pause after a sample as a multiple of its duration, which limits the samples to 2 % of a processor.</summary>
+    private const int SamplePause = 50;
 
     private static readonly TimeSpan MinLongPause = TimeSpan.FromSeconds(1), MinShortPause = TimeSpan.FromMilliseconds(50);
 
@@ -25,11 +29,11 @@ internal sealed class StateMeter<TState>(
     private readonly SerialDisposable timer = new();
     private readonly IStopwatch clock = timers.StartStopwatch();
     private TState? latest;
-    private CopySize size;
-    private long maxGrowth, maxGrowthOfWalk, lastGrowth;
+    private long size, maxGrowth, maxGrowthOfWalk, lastGrowth;
+    private (long Commands, long NewBytes) unsampled;
     private double growthPerByte;
     private volatile bool isOutrun;
-    private TimeSpan lastEnd = -MinLongPause, lastDuration, restorePauseEnd, plannedStart = TimeSpan.MaxValue;
+    private TimeSpan lastEnd = -MinLongPause, lastDuration, restorePauseEnd, nextSample, plannedStart = TimeSpan.MaxValue;
     private bool hasChanged, isRunning, hasUnmeasuredRestore;
 
     /// <summary>
@@ -52,6 +56,23 @@ internal sealed class StateMeter<TState>(
             maxGrowth += newBytes;
             PredictSize();
             PlanWalk();
+        }
+    }
+
+    /// <summary>Takes the last command of a batch as a sample, if one is due. Call it after <see cref="OnChanged"/>.</summary>
+    /// <param name="before">The state before that command.</param>
+    /// <param name="after">The state after it.</param>
+    /// <param name="commands">The number of commands in the batch.</param>
+    /// <param name="newBytes">What <see cref="OnChanged"/> has got for the batch.</param>
+    public void OfferSample(TState before, TState after, int commands, long newBytes)
+    {
+        lock (gate)
+        {
+            var all = unsampled = (unsampled.Commands + commands, unsampled.NewBytes + newBytes);
+            if (clock.Elapsed < nextSample) return;
+
+            (unsampled, nextSample) = (default, TimeSpan.MaxValue);
+            background.Schedule(() => Sample(before, after, all.Commands, all.NewBytes));
         }
     }
 
@@ -80,7 +101,7 @@ internal sealed class StateMeter<TState>(
     private TimeSpan GetNextStart()
     {
         var (room, margin) = (Room, Margin);
-        var mayBeFillingUp = maxGrowth > Math.Max(room / 2, margin);
+        var mayBeFillingUp = Math.Max(1, growthPerByte) * maxGrowth > Math.Max(room / 2, margin);
         if (isOutrun || (mayBeFillingUp && lastGrowth > margin / 16)) return lastEnd;
 
         // At the limit, writers wait for the news that data was removed.
@@ -102,6 +123,21 @@ internal sealed class StateMeter<TState>(
         timer.Disposable = timers.Schedule(Durations.Max(TimeSpan.Zero, start - clock.Elapsed), () => background.Schedule(Walk));
     }
 
+    private void Sample(TState before, TState after, long commands, long newBytes)
+    {
+        var start = clock.Elapsed;
+        var uncounted = Math.Clamp(ValueGrowth.Measure(before, after) * commands - newBytes, 0, memory.Limit);
+        var end = clock.Elapsed;
+        lock (gate)
+        {
+            nextSample = end + Durations.Max(MinShortPause, SamplePause * (end - start));
+            if (hasChanged) maxGrowth += (long)uncounted;
+            else if (isRunning) maxGrowthOfWalk += (long)uncounted;
+            PredictSize();
+            PlanWalk();
+        }
+    }
+
     private void Walk()
     {
         TState state;
@@ -120,17 +156,17 @@ internal sealed class StateMeter<TState>(
         memory.Set(part, measured);
         lock (gate)
         {
-            lastGrowth = measured.Whole - size.Whole;
+            lastGrowth = measured - size;
 
             // A walk says nothing about a state that was restored while it ran.
-            if (!hasUnmeasuredRestore) growthPerByte = Math.Clamp((double)lastGrowth / Math.Max(1, maxGrowthOfWalk), 0, 1);
+            if (!hasUnmeasuredRestore) growthPerByte = Math.Max(0, (double)lastGrowth / Math.Max(1, maxGrowthOfWalk));
             (size, lastEnd, lastDuration, isRunning, maxGrowthOfWalk) = (measured, end, end - start, false, 0);
             PredictSize();
             PlanWalk();
         }
     }
 
-    private CopySize TryMeasure(TState state)
+    private long TryMeasure(TState state)
     {
         try
         {

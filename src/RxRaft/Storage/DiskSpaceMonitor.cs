@@ -44,7 +44,8 @@ internal sealed class DiskSpaceMonitor(
 
         // The first half of the last segment is for commands in flight. Refusing them would block the configurations after them.
         var space = segments.IsDiskFull && log.IsSegmentHalfFull ? DiskSpace.Exhausted
-            : segments.IsDiskFull || aboveReserve < needed ? DiskSpace.Low
+            : segments.IsDiskFull ? DiskSpace.Critical
+            : aboveReserve < needed ? DiskSpace.Low
             : DiskSpace.Sufficient;
         if (space != Reports.Value) Reports.OnNext(space);
     }

@@ -34,7 +34,7 @@ public sealed record FileStorageOptions
     /// </summary>
     /// <remarks>
     /// With less, the storage reports <see cref="DiskSpace.Low"/>, until the free space exceeds that sum by an eighth of the reserve. The
-    /// reserve is for commands that are already accepted, and for the growth of the next snapshot. Use several times
+    /// reserve is for essential commands, for those that are already accepted, and for the growth of the next snapshot. Use several times
     /// <see cref="SegmentBytes"/>.
     /// </remarks>
     public long ReservedBytes { get; init; } = 64 << 20;

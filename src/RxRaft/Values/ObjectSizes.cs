@@ -56,6 +56,26 @@ internal sealed class ObjectSizes
         return Measure(value, isInline, limit);
     }
 
+    /// <summary>Returns the bytes of one object, without those that it refers to.</summary>
+    public static long GetOwnBytes(object value) => value switch
+    {
+        string text => HeaderBytes + LengthBytes + (long)sizeof(char) * text.Length,
+        Array array => HeaderBytes + LengthBytes + array.LongLength * GetLayout(value.GetType()).Bytes,
+        MemberInfo => 0,
+        _ => HeaderBytes + GetLayout(value.GetType()).Bytes,
+    };
+
+    /// <summary>Returns the objects that a value refers to directly, also from within its structs. Some may be null.</summary>
+    public static IEnumerable<object?> GetReferences(object value)
+    {
+        if (value is string or MemberInfo || GetLayout(value.GetType()) is not { CanRefer: true } layout) return [];
+
+        var parts = layout.IsEnumerated ? ReadItems(value).Select(item => (item, item is ValueType))
+            : value is Array array ? array.Cast<object?>().Select(element => (element, layout.HasInlineElements))
+            : layout.References.Select(reference => (reference.Field.GetValue(value), reference.IsInline));
+        return parts.SelectMany(part => part is ({ } inline, true) ? GetReferences(inline).DefaultIfEmpty() : [part.Item1]);
+    }
+
     /// <summary>Breadth first, from the owner itself. Endless if there is a cycle.</summary>
     private static IEnumerable<object> FindMembers(object? owner)
     {

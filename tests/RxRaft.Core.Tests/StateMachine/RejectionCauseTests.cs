@@ -42,7 +42,7 @@ public class RejectionCauseTests
 
     [Fact]
     public void Command_at_a_leader_without_space_names_the_disk() => HasCause(RejectionCause.LowDiskSpace,
-        ClientScenario.CreateLeader(cluster: ClusterOf(1)).Process(new Input.DiskSpaceChanged(DiskSpace.Low)).State.Propose(1));
+        ClientScenario.CreateLeader(cluster: ClusterOf(1)).Process(new Input.DiskSpaceChanged(DiskSpace.Critical)).State.Propose(1));
 
     [Fact]
     public void Read_at_a_node_that_has_stopped_applying_says_so() =>

@@ -70,12 +70,12 @@ public sealed class FullStateTests : IDisposable
     }
 
     [Fact]
-    public void Reads_and_small_parts_continue()
+    public void Reads_continue_but_ordinary_commands_of_all_parts_are_refused()
     {
         Resize(100);
 
         Assert.Equal(100, test.Call(test.Follower, (PagesClient pages) => pages.ReadStateAsync()).Count);
-        Assert.Equal(5, test.Call(test.Follower, (IRaftClient<int, int, int> counter) => counter.ProposeAsync(5)));
+        Assert.Throws<RaftRequestException>(() => test.Call(test.Follower, (IRaftClient<int, int, int> small) => small.ProposeAsync(5)));
     }
 
     [Fact]

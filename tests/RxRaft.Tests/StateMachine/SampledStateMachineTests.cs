@@ -93,7 +93,7 @@ public sealed class SampledStateMachineTests
         var calls = 0;
         var stateMachine = new DelegateStateMachine<int, int>(() => 0, (state, _) => ++calls > 0 ? state : 1);
         var sampled = new SampledStateMachine<int, int, int>(
-            stateMachine, CheckDepth.SmallStates, now: () => MonotonicTime.Zero + TimeSpan.FromMilliseconds(calls));
+            stateMachine, CheckDepth.SmallStates, now: () => MonotonicTime.Zero + TimeSpan.FromMilliseconds(calls), finding: new());
 
         for (var i = 0; i < Commands; i++) sampled.Apply(0, 0, default);
 

@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
 using System.Linq;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
 using CsCheck;
 
 namespace RxRaft.Tests;
@@ -59,6 +61,22 @@ public sealed class SnapshotSizeTests
 
         Assert.InRange(ValueDigest.Inspect(builder.ToImmutable(), "state").Size.Whole / memory, 0.8, 1.25);
     }
+
+    [Theory, InlineData("7"), InlineData("""{"name":"customer-17","city":"Rome","age":40,"tags":[1,2,3]}""")]
+    public void Estimate_of_JSON_elements_is_near_their_memory(string json)
+    {
+        var elements = new JsonElement[1_000];
+        _ = JsonSerializer.Deserialize<JsonElement>(json);
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        for (var i = 0; i < elements.Length; i++) elements[i] = JsonSerializer.Deserialize<JsonElement>(json);
+        double memory = GC.GetAllocatedBytesForCurrentThread() - before + elements.Length * Unsafe.SizeOf<JsonElement>();
+
+        Assert.InRange(ValueDigest.Inspect(elements, "state").Size.Whole / memory, 0.8, 1.25);
+    }
+
+    [Fact]
+    public void Estimate_of_nullable_numbers_includes_their_flags() =>
+        Assert.InRange(ValueDigest.Inspect(Enumerable.Repeat<double?>(1, 1_000).ToImmutableArray(), "state").Size.Whole, 16_000, 16_100);
 
     private static string? Verify<T>(T state, long memoryBytes)
     {

@@ -42,7 +42,7 @@ public sealed class StateMachineMonitorTests
         progress.OnQueued(isSnapshot
             ? new StateMachineWorkItem.Restore(new(position, ClusterConfiguration.Of(1), 1), System.IO.Stream.Null)
             : new StateMachineWorkItem.Apply(Seq1(new LogEntry(position, new Payload.Configure(ClusterConfiguration.Of(1))))));
-        new StateMachineMonitor(progress, _ => "", clock).Run(clock, isLeader: () => false)
+        new StateMachineMonitor(progress, _ => "", clock).Run(clock)
             .Subscribe(input => last = ((Input.StateMachineMeasured)input).Status.Stall);
 
         clock.AdvanceBy(TimeSpan.FromMinutes(9));
@@ -56,7 +56,7 @@ public sealed class StateMachineMonitorTests
     {
         var (bytes, descriptions) = (new System.IO.MemoryStream(new byte[1_000]), new List<string>());
         progress.OnQueued(new StateMachineWorkItem.Restore(new(new(new(1), new(5)), ClusterConfiguration.Of(1), bytes.Length), bytes));
-        new StateMachineMonitor(progress, _ => "", clock).Run(clock, isLeader: () => false)
+        new StateMachineMonitor(progress, _ => "", clock).Run(clock)
             .Subscribe(input => descriptions.AddRange(((Input.StateMachineMeasured)input).Status.Stall.Map(work => work.Description)));
 
         foreach (var position in (int[])[110, 190, 550])
@@ -99,7 +99,7 @@ public sealed class StateMachineMonitorTests
     public void Idle_state_machine_is_sampled_about_twice_per_second()
     {
         var scheduler = new CountingScheduler();
-        using var _ = new StateMachineMonitor(progress, _ => "", clock).Run(scheduler, isLeader: () => false).Subscribe();
+        using var _ = new StateMachineMonitor(progress, _ => "", clock).Run(scheduler).Subscribe();
 
         scheduler.AdvanceBy(TimeSpan.FromSeconds(100));
 
@@ -110,7 +110,7 @@ public sealed class StateMachineMonitorTests
     {
         progress.OnQueued(new StateMachineWorkItem.Apply(toSeq(Range(1, 9)).Map(index =>
             new LogEntry(new(new(1), new((ulong)index)), new Payload.Command(default, 0, new byte[index]))).Strict()));
-        new StateMachineMonitor(progress, command => $"{command.Bytes.Length} bytes", background).Run(clock, isLeader: () => false)
+        new StateMachineMonitor(progress, command => $"{command.Bytes.Length} bytes", background).Run(clock)
             .Select(input => ((Input.StateMachineMeasured)input).Status)
             .Subscribe(status => (firstStall, wasSaturated) = (firstStall | status.Stall, wasSaturated || status.IsSaturated));
     }

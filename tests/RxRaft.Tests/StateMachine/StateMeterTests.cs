@@ -118,24 +118,31 @@ public sealed class StateMeterTests : IDisposable
         Assert.Equal((2, 100), (walked.Count, memory.Total));
     }
 
-    [Theory]
-    [InlineData(0, 300)]
-    [InlineData(100, 200)]
-    public void Default_limit_leaves_room_for_the_copy_that_checks_a_snapshot(long copied, long limit)
+    [Fact]
+    public void Command_that_refers_to_a_large_object_is_measured_soon_although_it_allocates_little()
     {
-        var byDefault = new StateMemory(maxBytes: null, memoryBytes: 800, report: _ => { });
+        var (text, walks) = (new string('x', 1_000), 0);
+        using var shared = new StateMeter<object?>("", _ => ++walks, memory, scheduler, scheduler);
+        shared.OnChanged(text, newBytes: 1);
+        scheduler.AdvanceBy(TimeSpan.TicksPerMillisecond);
 
-        byDefault.Set("", new(Whole: 100, Sharing: copied));
+        shared.OnChanged((text, text), newBytes: 1);
+        shared.OfferSample(before: text, after: (text, text), commands: 1, newBytes: 1);
+        scheduler.AdvanceBy(TimeSpan.TicksPerSecond / 10);
 
-        Assert.Equal(limit, byDefault.Limit);
+        Assert.Equal(2, walks);
     }
 
-    private CopySize Walk(long state)
+    [Fact]
+    public void Default_limit_is_a_quarter_of_the_memory() =>
+        Assert.Equal(200, new StateMemory(maxBytes: null, memoryBytes: 800, report: _ => { }).Limit);
+
+    private long Walk(long state)
     {
         walked.Add(state);
         duringWalk(state);
         scheduler.Sleep(TimeSpan.TicksPerSecond);
-        return state >= 0 ? CopySize.Of(state) : throw new InvalidOperationException();
+        return state >= 0 ? state : throw new InvalidOperationException();
     }
 
     private void Change(long to, long allocated, int thenSeconds)

@@ -110,10 +110,10 @@ public class DiskSpaceTests
         var hasTriedSegment = false;
         files.BeforeChange = call => hasTriedSegment |= call.StartsWith("create", StringComparison.Ordinal);
         while (!hasTriedSegment && index < 100) storage.Execute(Entries(++index, 1));
-        Assert.Equal(DiskSpace.Low, storage.Engine.SpaceMonitor.Reports.Value);
+        Assert.Equal(DiskSpace.Critical, storage.Engine.SpaceMonitor.Reports.Value);
 
         storage.Execute(Entries(++index, 1));
-        while (storage.Engine.SpaceMonitor.Reports.Value == DiskSpace.Low && index < 100) storage.Execute(Entries(++index, 1));
+        while (storage.Engine.SpaceMonitor.Reports.Value == DiskSpace.Critical && index < 100) storage.Execute(Entries(++index, 1));
         Assert.Equal(DiskSpace.Exhausted, storage.Engine.SpaceMonitor.Reports.Value);
 
         Assert.Equal(DiskSpace.Sufficient, LeaveFree(100_000));

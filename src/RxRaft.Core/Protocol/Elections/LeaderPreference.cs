@@ -47,11 +47,13 @@ internal static class LeaderPreference
                 : failures.Remove(previous);
 
         var since = preference.LastLeader.Is(leader) ? preference.LeaderSince : state.Now;
-        var updated = new PreferenceState(leader, since, failures)
+        var updated = preference with
         {
+            LastLeader = leader,
+            LeaderSince = since,
+            Failures = failures,
+            Target = None,
             IsChosen = preference.IsChosen && leader == state.Self,
-            ToleratesStallsUntil = preference.ToleratesStallsUntil,
-            IsStallRepeated = preference.IsStallRepeated,
         };
         return (state with { Preference = updated }).ClearAlarm(AlarmKind.NoLeaderWork);
     }

@@ -38,7 +38,7 @@ internal static class Availability
     public static VoterProblem? FindOwnProblem(NodeState state) =>
         state.IsShuttingDown ? VoterProblem.Stopping
         : StateMachineStalls.CreateReport(state).Load == StateMachineLoad.Blocked ? VoterProblem.Stalled
-        : SpaceShortage.StopsAllCommands(SpaceShortage.GetOwn(state)) ? VoterProblem.ShortOfSpace
+        : SpaceShortage.IsUnfit(SpaceShortage.GetOwn(state)) ? VoterProblem.ShortOfSpace
         : state.Now - state.Storage.SlowWriteStart > state.WriteRoundTimeout ? VoterProblem.Behind
         : state.HasAlarm(AlarmKind.LogDamaged) ? VoterProblem.Damaged
         : null;
@@ -83,7 +83,7 @@ internal static class Availability
             return Identification.WasRejectedRecently(state, node) ? VoterProblem.Rejected : VoterProblem.Silent;
 
         return progress.Applied.Load == StateMachineLoad.Blocked ? VoterProblem.Stalled
-            : SpaceShortage.StopsAllCommands(leader, node) ? VoterProblem.ShortOfSpace
+            : SpaceShortage.IsUnfit(SpaceShortage.GetReported(leader, node)) ? VoterProblem.ShortOfSpace
             : health.IsBehind || progress is FollowerProgress.Install ? VoterProblem.Behind
             : null;
     }

@@ -31,6 +31,12 @@ internal static class LeaderFitness
         return step.Then(_ => (isRepeated ? TolerateStalls(noted) : noted).ToTransition());
     }
 
+    /// <summary>Forgets a hand-over for saturation at a node that gets saturated as a follower. So its load is its own.</summary>
+    public static NodeState NoteLoad(NodeState state, StateMachineStatus status) =>
+        status.IsSaturated && state is { Role: not Leader, StateMachine.Load: not StateMachineLoad.Saturated }
+            ? state with { Preference = state.Preference with { ToleratesLoadUntil = MonotonicTime.Zero } }
+            : state;
+
     /// <summary>Returns the worst impairment of the node itself.</summary>
     public static Impairment GetImpairment(NodeState state) =>
         state.HasAlarm(AlarmKind.ApplyStopped) ? Impairment.ApplyStopped
@@ -38,9 +44,11 @@ internal static class LeaderFitness
         : state.Space.IsShort ? Impairment.LowDiskSpace
         : state.StateMachine.Stall.IsSome ? Impairment.StalledStateMachine
         : SlowStorage.IsStalled(state) ? Impairment.StalledDisk
-        : state.HasAlarm(AlarmKind.LeaderWorkStuck) ? Impairment.StuckWork
+        : HasStuckWork(state) ? Impairment.StuckWork
         : state.StateMachine.IsSaturated ? Impairment.SaturatedStateMachine
         : Impairment.None;
+
+    public static bool HasStuckWork(NodeState state) => state.HasAlarm(AlarmKind.LeaderWorkStuck) || state.HasAlarm(AlarmKind.TimerHangs);
 
     /// <summary>Whether the node could complete no command as the leader, or may stop doing so at any moment.</summary>
     public static bool BlocksCommands(NodeState state) =>
@@ -55,13 +63,13 @@ internal static class LeaderFitness
         var impairment = GetImpairment(state);
         if (!IsFitter(state, leader, impairment, follower, reply.Applied)) return state.ToTransition();
 
+        if (impairment == Impairment.SaturatedStateMachine) return TransferUnlessLoadHasReturned(state, follower);
+
         var isLeaderOnly = IsLeaderOnlyStall(state, impairment);
         var isTolerated = state.Preference.IsStallRepeated && state.Now < state.Preference.ToleratesStallsUntil;
         if (isLeaderOnly && isTolerated) return state.ToTransition();
 
-        return (isLeaderOnly ? TolerateStalls(state) : state)
-            .WithReason(new Reason.LeaderImpaired(state.Self, follower, Describe(state, impairment)))
-            .Then(LeadershipTransfer.StartAutomaticTransfer, follower);
+        return Transfer(isLeaderOnly ? TolerateStalls(state) : state, follower);
     }
 
     /// <summary>Whether a leader is about to be replaced, as far as the last replies show.</summary>
@@ -80,6 +88,20 @@ internal static class LeaderFitness
         BlocksCommands(state) && !Availability.IsAvailable(state, state.Self)
         && state.GetOtherVoters().Exists(voter => !state.Preference.LastLeader.Is(voter) && Availability.IsAvailable(state, voter));
 
+    /// <summary>Any leader may have this load, such as the reads of its clients. So a node hands over once while it recurs.</summary>
+    private static Transition TransferUnlessLoadHasReturned(NodeState state, NodeId follower)
+    {
+        var hasReturned = state.Now < state.Preference.ToleratesLoadUntil && state.Preference.SaturatedTerm < state.CurrentTerm;
+        var noted = state.Preference with { ToleratesLoadUntil = state.Now + StallMemory };
+        return hasReturned
+            ? (state with { Preference = noted }).ToTransition()
+            : Transfer(state with { Preference = noted with { SaturatedTerm = state.CurrentTerm } }, follower);
+    }
+
+    private static Transition Transfer(NodeState state, NodeId follower) => state
+        .WithReason(new Reason.LeaderImpaired(state.Self, follower, Describe(state, GetImpairment(state))))
+        .Then(LeadershipTransfer.StartAutomaticTransfer, follower);
+
     /// <summary>Whether the cause is code that no follower has run: leader work, a read or a timer.</summary>
     private static bool IsLeaderOnlyStall(NodeState state, Impairment impairment) => impairment == Impairment.StuckWork
         || (impairment == Impairment.StalledStateMachine && ((StalledWork)state.StateMachine.Stall).Index == LogIndex.Zero);
@@ -91,7 +113,7 @@ internal static class LeaderFitness
 
     private static bool MayTakeOver(NodeState state, Leader leader, NodeId follower) =>
         state.Configuration.IsVoter(follower) && !LeadershipTransfer.HasTriedRecently(state, leader, follower)
-        && !SpaceShortage.StopsAllCommands(leader, follower) && leader.Followers[follower].Applied.Load != StateMachineLoad.Blocked;
+        && SpaceShortage.HasRoomToLead(state, leader, follower) && leader.Followers[follower].Applied.Load != StateMachineLoad.Blocked;
 
     private static bool IsFitter(NodeState state, Leader leader, Impairment impairment, NodeId node, ApplyProgress follower)
     {
@@ -104,7 +126,10 @@ internal static class LeaderFitness
         {
             Impairment.None => false,
             Impairment.ApplyStopped => isAhead,
-            Impairment.FullLog or Impairment.LowDiskSpace => true,
+
+            // Such a leader can still complete a change of the members, whose outcome a transfer would leave unknown.
+            Impairment.FullLog or Impairment.LowDiskSpace =>
+                state.Configuration is not ClusterConfiguration.Joint && state.Log.ConfigurationIndex <= state.CommitIndex,
 
             Impairment.StalledStateMachine when state.StateMachine.Stall.Case is StalledWork { IsReplayCheck: true, IsExpected: true } =>
                 false,
@@ -132,6 +157,7 @@ internal static class LeaderFitness
         Impairment.StalledStateMachine => $"its state machine is stalled by {((StalledWork)state.StateMachine.Stall).Description}",
         Impairment.StalledDisk =>
             $"a write to its disk has not ended for {TextFormat.Milliseconds(state.Now - state.Storage.SlowWriteStart)}",
+        Impairment.StuckWork when state.HasAlarm(AlarmKind.TimerHangs) => "the command of a timer does not return",
         Impairment.StuckWork => "its leader work ignores its cancellation",
         Impairment.SaturatedStateMachine => "its state machine is far slower",
         Impairment.None => throw Unreachable.Case(impairment),

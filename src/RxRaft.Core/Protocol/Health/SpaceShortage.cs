@@ -5,11 +5,24 @@ namespace RxRaft.Protocol;
 
 /// <summary>Stops commands before they fill a disk or the memory. Elections, reads, snapshots and membership changes continue.</summary>
 /// <remarks>
+/// <para>
+/// A disk, a log and a state have the same rule. At their limit only <i>essential</i> commands pass: those that keep leases and running
+/// work alive, or that remove data. The algorithm sees only the bytes of a command, so the node that has read it asks
+/// <see cref="FindRefusal"/>. When those commands have used up the reserve of a disk or a log, the algorithm rejects all.
+/// </para>
+/// <para>
 /// Like the space alarm of etcd, but it ends by itself, and followers that no quorum needs do not stop the cluster. Safety does not
 /// depend on it: a rejected command is in no log, and a refused append is like a lost one.
+/// </para>
 /// </remarks>
 internal static class SpaceShortage
 {
+    /// <summary>At this multiple of its limit, a full log has no room for essential commands either.</summary>
+    private const double LogReserveEnd = 1.5;
+
+    /// <summary>From the least to the most harmful.</summary>
+    private enum Severity { None, FullState, OnReserve, Exhausted }
+
     /// <summary>Handles a report of the storage. A new shortage starts a snapshot, which frees the log (§5.1.2).</summary>
     public static Transition OnDiskSpaceChanged(NodeState state, DiskSpace disk)
     {
@@ -18,25 +31,36 @@ internal static class SpaceShortage
         if (!updated.Space.IsShort) return updated.ClearAlarm(AlarmKind.LowDiskSpace);
 
         var problem = disk == DiskSpace.Low
-            ? "Free disk space is below the reserve, so commands that need this node are rejected"
-            : "The disk is full, so this node stores no more commands";
+            ? "Free disk space is below the reserve, so commands that need this node are rejected unless they are essential"
+            : "The disk is full, so all commands that need this node are rejected, and leases end with the next election";
         return updated.RaiseAlarm(AlarmKind.LowDiskSpace, $"{problem}. Free some space or enlarge the disk")
             .Then(Compaction.TakeSnapshotIfDue);
     }
 
-    /// <summary>Returns why the node itself has no room for more commands.</summary>
+    /// <summary>Returns the worst shortage of the node itself.</summary>
     public static Shortage GetOwn(NodeState state) =>
-        state.Space.IsShort ? Shortage.Disk
+        state.Space.Disk >= DiskSpace.Critical ? Shortage.ExhaustedDisk
+        : IsLogFull(state, LogReserveEnd) ? Shortage.ExhaustedLog
+        : state.Space.IsShort ? Shortage.Disk
         : IsLogFull(state) ? Shortage.FullLog
         : StateQuota.IsFull(state) ? Shortage.FullState
         : Shortage.None;
 
-    /// <summary>Whether a node with this shortage is unfit. One with a full state is not: it serves as well as the others.</summary>
-    public static bool StopsAllCommands(Shortage shortage) => shortage is Shortage.Disk or Shortage.FullLog;
+    /// <summary>Returns the shortage that a follower has last reported.</summary>
+    public static Shortage GetReported(Leader leader, NodeId follower) => leader.FollowersShortOfSpace.Find(follower).IfNone(Shortage.None);
 
-    /// <inheritdoc cref="StopsAllCommands(Shortage)"/>
-    public static bool StopsAllCommands(Leader leader, NodeId follower) =>
-        StopsAllCommands(leader.FollowersShortOfSpace.Find(follower).IfNone(Shortage.None));
+    /// <summary>Whether a node with this shortage is unfit. One with a full state is not: it serves as well as the others.</summary>
+    public static bool IsUnfit(Shortage shortage) => GetSeverity(shortage) >= Severity.OnReserve;
+
+    public static bool StopsAllCommands(Shortage shortage) => GetSeverity(shortage) == Severity.Exhausted;
+
+    public static bool IsOfDisk(Shortage shortage) => shortage is Shortage.Disk or Shortage.ExhaustedDisk;
+
+    public static bool IsOfLog(Shortage shortage) => shortage is Shortage.FullLog or Shortage.ExhaustedLog;
+
+    /// <summary>Whether a follower has room for the leadership: it is fit, or at least it could still keep the leases.</summary>
+    public static bool HasRoomToLead(NodeState state, Leader leader, NodeId follower) =>
+        !IsUnfit(GetReported(leader, follower)) || IsWorse(GetOwn(state), GetReported(leader, follower));
 
     /// <summary>Returns the shortage that the leader announces, as far as this node knows.</summary>
     public static Shortage GetOfCluster(NodeState state) =>
@@ -47,42 +71,29 @@ internal static class SpaceShortage
         (state.HasAlarm(AlarmKind.SnapshotFailed) || state.HasAlarm(AlarmKind.ApplyStopped) || SnapshotRepair.AwaitsLeader(state))
         && state.Log.Size - state.Log.GetSizeUpTo(state.Log.Base.Index) >= multiple * state.Options.Snapshots.LogLimit;
 
-    /// <summary>Returns why a leader rejects commands: because of its own shortage, or one of a follower that its quorum needs.</summary>
-    /// <remarks>A leader with a full log first tries to transfer its leadership, so it has a little more room.</remarks>
-    public static Shortage GetForLeader(NodeState state, Leader leader) =>
-        state.Space.IsShort ? Shortage.Disk
-        : IsLogFull(state, multiple: 1.25) ? Shortage.FullLog
-        : !leader.FollowersShortOfSpace.IsEmpty && NeedsUnfitFollower(state, leader) ? GetCauseAtFollowers(state, leader)
-        : StateQuota.IsWaived(state, leader) ? Shortage.None
-        : StateQuota.IsFull(state) || (!leader.FollowersShortOfSpace.IsEmpty && NeedsFullFollower(state, leader)) ? Shortage.FullState
-        : Shortage.None;
-
-    /// <summary>Whether <see cref="GetForLeader"/> has a cause that stops all commands.</summary>
-    public static bool RejectsCommands(NodeState state, Leader leader) => StopsAllCommands(GetForLeader(state, leader));
-
-    /// <summary>Returns the shortage for which commands fail. None at a leader that hands over, because the next one takes them.</summary>
-    public static Shortage GetAnnounced(NodeState state, Leader leader) =>
-        state.Space.IsShort && LeaderFitness.ExpectsSuccessor(state, leader) ? Shortage.None : GetForLeader(state, leader);
-
-    /// <summary>Creates the outcome of a command at a leader that rejects commands.</summary>
-    /// <remarks>A forwarded command is not certainly rejected: the network may deliver a copy while there is space.</remarks>
-    public static RequestOutcome CreateOutcome(NodeState state, Leader leader, bool isForwarded)
+    /// <summary>Returns the outcome of a command that must not be proposed now; null if it may be.</summary>
+    public static RequestOutcome.Rejected? FindRefusal(NodeState state, bool isEssential)
     {
-        if (isForwarded) return new RequestOutcome.Unknown();
-
-        var shortage = GetAnnounced(state, leader);
-        if (shortage == Shortage.None) return new RequestOutcome.NotLeader(None);
-
-        var nodes = GetShortVoters(state, leader, shortage).Union(GetOwn(state) == shortage ? NodeSet.Of(state.Self) : []);
-        return CreateRejection(shortage, TextFormat.Nodes(nodes));
+        var shortage = state.LeaderId.IsSome ? GetOfCluster(state) : Shortage.None;
+        return shortage == Shortage.None || (isEssential && !StopsAllCommands(shortage)) ? null : CreateRejection(state, shortage);
     }
 
-    /// <summary>Creates the outcome of a command that certainly had no effect.</summary>
-    public static RequestOutcome CreateRejection(Shortage shortage, string nodes) => shortage == Shortage.Disk
-        ? new RequestOutcome.Rejected(
-            RejectionCause.LowDiskSpace, $"too little disk space at {nodes}; commands are accepted again when there is more")
-        : new RequestOutcome.Rejected(
-            RejectionCause.LogFull, $"the log is full at {nodes}, because snapshots fail or applying has stopped; see the alarms there");
+    /// <summary>Whether a leader appends no command at all.</summary>
+    public static bool RejectsCommands(NodeState state, Leader leader) =>
+        StopsAllCommands(AddNeededFollowers(state, leader, GetOwn(state)));
+
+    /// <summary>Returns the shortage for which commands fail. A leader that is about to hand over leaves out its own.</summary>
+    public static Shortage GetAnnounced(NodeState state, Leader leader)
+    {
+        var own = GetOwn(state);
+        return AddNeededFollowers(state, leader, IsUnfit(own) && LeaderFitness.ExpectsSuccessor(state, leader) ? Shortage.None : own);
+    }
+
+    /// <summary>Creates the outcome of a command at a leader that appends none.</summary>
+    /// <remarks>A forwarded command is not certainly rejected: the network may deliver a copy while there is space.</remarks>
+    public static RequestOutcome CreateOutcome(NodeState state, bool isForwarded) => isForwarded
+        ? new RequestOutcome.Unknown()
+        : FindRefusal(state, isEssential: true) ?? (RequestOutcome)new RequestOutcome.NotLeader(None);
 
     /// <summary>Records whether a follower is short of space.</summary>
     public static Leader RecordReply(Leader leader, NodeId follower, AppendEntriesReply reply) =>
@@ -102,24 +113,65 @@ internal static class SpaceShortage
 
     /// <summary>Whether a follower refuses appends. That includes heartbeats, or the leader would send the commands again.</summary>
     /// <remarks>
-    /// A full log still takes the entries of a leader that rejects commands. They are limited, and may end with a configuration or with
-    /// the first entry of a term, which the quorum cannot commit without this node.
+    /// A full log still takes the entries of a leader that restricts commands as much as this node would. They are limited, and may end
+    /// with a configuration or with the first entry of a term, which the quorum cannot commit without this node.
     /// </remarks>
     public static bool RefusesAppends(NodeState state) =>
         (state.Space.Disk == DiskSpace.Exhausted && state.Space.RefusedTerm == state.CurrentTerm)
-        || (!StopsAllCommands(state.Space.LeaderShortage) && IsLogFull(state));
+        || (IsLogFull(state) && IsWorse(GetOwn(state), state.Space.LeaderShortage));
 
-    private static NodeIds GetShortVoters(NodeState state, Leader leader, Shortage shortage) =>
-        NodeSet.From(leader.FollowersShortOfSpace.Filter((node, cause) => cause == shortage && state.Configuration.IsVoter(node)).Keys);
+    private static Severity GetSeverity(Shortage shortage) => shortage switch
+    {
+        Shortage.None => Severity.None,
+        Shortage.FullState => Severity.FullState,
+        Shortage.Disk or Shortage.FullLog => Severity.OnReserve,
+        Shortage.ExhaustedDisk or Shortage.ExhaustedLog => Severity.Exhausted,
+        _ => throw Unreachable.Case(shortage),
+    };
+
+    private static bool IsWorse(Shortage shortage, Shortage other) => GetSeverity(shortage) > GetSeverity(other);
+
+    /// <summary>Returns the worse of the leader's own shortage and that of the followers that its quorum needs.</summary>
+    private static Shortage AddNeededFollowers(NodeState state, Leader leader, Shortage own)
+    {
+        var needed = leader.FollowersShortOfSpace.IsEmpty ? Shortage.None : GetOfNeededFollowers(state, leader);
+        var worst = IsWorse(needed, own) ? needed : own;
+        return worst == Shortage.FullState && StateQuota.IsWaived(state, leader) ? Shortage.None : worst;
+    }
+
+    private static Shortage GetOfNeededFollowers(NodeState state, Leader leader) =>
+        Needs(state, leader, Severity.Exhausted) ? Choose(state, leader, Shortage.ExhaustedDisk, Shortage.ExhaustedLog)
+        : Needs(state, leader, Severity.OnReserve) ? Choose(state, leader, Shortage.Disk, Shortage.FullLog)
+        : NeedsFullFollower(state, leader) ? Shortage.FullState
+        : Shortage.None;
+
+    private static Shortage Choose(NodeState state, Leader leader, Shortage ofDisk, Shortage ofLog) =>
+        GetShortVoters(state, leader, IsOfDisk).IsEmpty ? ofLog : ofDisk;
+
+    private static RequestOutcome.Rejected CreateRejection(NodeState state, Shortage shortage)
+    {
+        var accepted = StopsAllCommands(shortage) ? "no commands are accepted" : "only commands with FreesMemory are accepted";
+        return IsOfDisk(shortage)
+                ? new(RejectionCause.LowDiskSpace, $"too little disk space at {NameNodes(state, IsOfDisk)}; {accepted} until there is more")
+            : IsOfLog(shortage)
+                ? new(RejectionCause.LogFull, $"the log is full at {NameNodes(state, IsOfLog)}, because snapshots fail or applying has "
+                    + $"stopped, so {accepted}; see the alarms there")
+            : new(RejectionCause.StateFull, $"the state is full, so {accepted}; remove data with such a command, or run 'rxraft admit' to "
+                + "accept all commands for a while");
+    }
+
+    private static string NameNodes(NodeState state, Func<Shortage, bool> isMeant) => state.Role is Leader leader
+        ? TextFormat.Nodes(GetShortVoters(state, leader, isMeant).Union(isMeant(GetOwn(state)) ? NodeSet.Of(state.Self) : []))
+        : $"the leader {(NodeId)state.LeaderId} or its quorum";
+
+    private static NodeIds GetShortVoters(NodeState state, Leader leader, Func<Shortage, bool> isMeant) =>
+        NodeSet.From(leader.FollowersShortOfSpace.Filter((node, cause) => isMeant(cause) && state.Configuration.IsVoter(node)).Keys);
 
     private static bool HasNewCommand(RaftLog log, AppendEntries request) =>
         request.Entries.Exists(entry => entry.Payload is Payload.Command && !log.Contains(entry.Position));
 
-    private static Shortage GetCauseAtFollowers(NodeState state, Leader leader) =>
-        GetShortVoters(state, leader, Shortage.Disk).IsEmpty ? Shortage.FullLog : Shortage.Disk;
-
-    private static bool NeedsUnfitFollower(NodeState state, Leader leader) =>
-        NeedsShortFollower(state, leader, follower => StopsAllCommands(leader, follower));
+    private static bool Needs(NodeState state, Leader leader, Severity atLeast) =>
+        NeedsShortFollower(state, leader, follower => GetSeverity(GetReported(leader, follower)) >= atLeast);
 
     // The report of a silent follower says nothing about the state now: data may have been removed since.
     private static bool NeedsFullFollower(NodeState state, Leader leader) => NeedsShortFollower(

@@ -6,7 +6,7 @@ internal static class StateMachineStalls
     /// <summary>Records a measurement of the runtime, and raises or ends the alarm.</summary>
     public static Transition OnMeasured(NodeState state, StateMachineStatus status)
     {
-        var updated = state with { StateMachine = status };
+        var updated = LeaderFitness.NoteLoad(state, status) with { StateMachine = status };
         return status.Stall.Case is StalledWork { IsExpected: false } stall && !HasStopped(state)
             ? updated.RaiseAlarm(
                 AlarmKind.StateMachineStalled,
@@ -18,7 +18,7 @@ internal static class StateMachineStalls
     public static ApplyProgress CreateReport(NodeState state) =>
         new(state.LastApplied, HasStopped(state) || state.IsShuttingDown ? StateMachineLoad.Blocked : state.StateMachine.Load)
         {
-            HasStuckWork = state.HasAlarm(AlarmKind.LeaderWorkStuck),
+            HasStuckWork = LeaderFitness.HasStuckWork(state),
         };
 
     private static bool HasStopped(NodeState state) => state.HasAlarm(AlarmKind.ApplyStopped);

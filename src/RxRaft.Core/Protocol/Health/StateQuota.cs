@@ -2,11 +2,8 @@ using static RxRaft.Protocol.Role;
 
 namespace RxRaft.Protocol;
 
-/// <summary>Decides when the states of a node are a <see cref="Shortage.FullState"/>, and which commands that stops.</summary>
-/// <remarks>
-/// <see cref="SpaceShortage"/> spreads it like a full disk. But the algorithm sees only the bytes of a command, so the node that has read
-/// the command refuses it, before it becomes a proposal. Nodes may measure different sizes: what is in the log is always applied.
-/// </remarks>
+/// <summary>Decides when the states of a node are a <see cref="Shortage.FullState"/>. <see cref="SpaceShortage"/> acts on that.</summary>
+/// <remarks>Nodes may measure different sizes. What is in the log is always applied.</remarks>
 internal static class StateQuota
 {
     private static readonly TimeSpan MaxWaiver = TimeSpan.FromHours(1);
@@ -52,22 +49,6 @@ internal static class StateQuota
     public static TimeSpan? GetAdmissionTime(NodeState state) =>
         state.Role is Leader leader && IsWaived(state, leader) ? leader.QuotaWaiver!.End - state.Now : null;
 
-    /// <summary>Returns the outcome of a command that frees no memory; null if it may be proposed.</summary>
-    public static RequestOutcome? FindRefusal(NodeState state, string part) =>
-        state.LeaderId.IsSome && SpaceShortage.GetOfCluster(state) == Shortage.FullState ? RefuseIfLarge(state, part) : null;
-
-    /// <remarks>A small part is not the cause, and the application may need it for the repair.</remarks>
-    private static RequestOutcome? RefuseIfLarge(NodeState state, string part)
-    {
-        if (state.Space.Sizes is not { } sizes || sizes.Find(part).Case is not long bytes)
-            return new RequestOutcome.Busy($"the cluster's state is full, and {state.Self} has not measured its parts yet");
-        if (bytes < sizes.Total / 8 && sizes.Parts.Exists(other => other.Bytes > bytes)) return null;
-
-        return new RequestOutcome.Rejected(RejectionCause.StateFull,
-            $"the state is full at about {TextFormat.Bytes(sizes.Total)}, so only commands with FreesMemory are accepted; "
-            + "remove data with such a command, or run 'rxraft admit' to accept all commands for a while");
-    }
-
     /// <summary>An active alarm keeps its text, because each new one is logged.</summary>
     private static Transition SetAlarm(NodeState state, AlarmKind kind, bool isActive, Func<string> describe) =>
         !isActive ? state.ClearAlarm(kind)
@@ -80,6 +61,6 @@ internal static class StateQuota
 
     private static string DescribeFull(StateSizes sizes) =>
         $"The state has reached {TextFormat.Bytes(sizes.Limit)} (MaxStateBytes), so commands that need this node are rejected unless they "
-        + $"free memory. Remove data until it is below {TextFormat.Bytes(sizes.Limit - GetMargin(sizes.Limit))}, if necessary after "
+        + $"are essential. Remove data until it is below {TextFormat.Bytes(sizes.Limit - GetMargin(sizes.Limit))}, if necessary after "
         + "'rxraft admit'. Or give the nodes more memory, or raise that limit";
 }

@@ -18,9 +18,7 @@ internal static class Proposals
     public static Transition OnPropose(NodeState state, Seq<Proposal> proposals) => state.Role switch
     {
         Leader leader => AppendOrHold(state, leader, None, proposals),
-        Follower { LeaderId.Case: NodeId leader }
-            when state.Space.LeaderShortage is var shortage && SpaceShortage.StopsAllCommands(shortage) =>
-            AnswerAll(state, None, proposals, SpaceShortage.CreateRejection(shortage, $"the leader {leader} or its quorum")),
+        Follower when SpaceShortage.FindRefusal(state, isEssential: true) is { } refusal => AnswerAll(state, None, proposals, refusal),
         Follower { LeaderId.Case: NodeId leader } when state.Options.ForwardProposals =>
             ForwardOrAnswer(state, leader, Proposal.Unpack(proposals)),
         Follower or PreCandidate or Candidate =>
@@ -139,7 +137,7 @@ internal static class Proposals
     private static Transition AppendOrHold(NodeState state, Leader leader, Option<NodeId> from, Seq<Proposal> proposals) =>
         state.IsServicePaused || WallClocks.AwaitsWallClock(state) ? AnswerAll(state, from, proposals, new RequestOutcome.NotLeader(None))
         : SpaceShortage.RejectsCommands(state, leader)
-            ? RejectAll(state, from, proposals, SpaceShortage.CreateOutcome(state, leader, isForwarded: from.IsSome))
+            ? RejectAll(state, from, proposals, SpaceShortage.CreateOutcome(state, isForwarded: from.IsSome))
         : leader.Requests.FinalDryRun is not null
             ? AnswerAll(state, from, proposals, new RequestOutcome.Busy("the cluster is upgrading its state"))
         : leader.Requests.Transfer.Case is PendingTransfer { IsDraining: false } transfer

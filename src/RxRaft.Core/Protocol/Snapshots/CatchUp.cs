@@ -39,7 +39,7 @@ internal static class CatchUp
     private static Seq<FollowerProgress> GetAwaitedFollowers(NodeState state) =>
         state is { Role: Leader { CatchUps.IsEmpty: false } leader, Space.IsShort: false }
             ? toSeq(leader.CatchUps.Filter(catchUp => !catchUp.IsAbandoned).Keys)
-                .Filter(follower => !leader.FollowersShortOfSpace.Find(follower).Is(Shortage.FullLog))
+                .Filter(follower => !SpaceShortage.IsOfLog(SpaceShortage.GetReported(leader, follower)))
                 .Choose(follower => leader.Followers.Find(follower))
             : [];
 

@@ -16,6 +16,9 @@ internal sealed class PausingScheduler(IScheduler inner) : SchedulerLayer(inner)
 
     public bool IsPaused { get; private set; }
 
+    /// <summary>Whether the caller is within one of its actions.</summary>
+    public bool IsRunning { get; private set; }
+
     /// <summary>Starts a pause. It replaces a current one.</summary>
     public void Pause(TimeSpan duration)
     {
@@ -55,14 +58,22 @@ internal sealed class PausingScheduler(IScheduler inner) : SchedulerLayer(inner)
         ? clockStop.Total - (clockStop.Until - Now)
         : clockStop.Total;
 
-    private IDisposable RunOrDefer(IWork work) => IsPaused ? Defer(work) : work.Run();
+    private IDisposable RunOrDefer(IWork work) => IsPaused ? Defer(work) : Run(work);
+
+    private IDisposable Run(IWork work)
+    {
+        IsRunning = true;
+        var scheduled = work.Run();
+        IsRunning = false;
+        return scheduled;
+    }
 
     private SingleAssignmentDisposable Defer(IWork work)
     {
         var deferred = new SingleAssignmentDisposable();
         deferredActions.Enqueue(() =>
         {
-            if (!deferred.IsDisposed) deferred.Disposable = work.Run();
+            if (!deferred.IsDisposed) deferred.Disposable = Run(work);
         });
         return deferred;
     }

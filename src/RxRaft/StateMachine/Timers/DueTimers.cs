@@ -24,6 +24,9 @@ internal sealed class DueTimers<TState, TCommand, TResult>(
     private readonly TimerClock wallClock = new(isWallClock: true);
     private bool isTurnOfWallClock;
 
+    /// <summary>The latest timer that was due. Another thread reads it if its command hangs.</summary>
+    private volatile DueTimer? tried;
+
     /// <summary>Why a timer is stuck; null if none is.</summary>
     public string? Problem => elapsedClock.Backoff.Problem ?? wallClock.Backoff.Problem;
 
@@ -70,28 +73,37 @@ internal sealed class DueTimers<TState, TCommand, TResult>(
         }
     }
 
-    /// <summary>Returns the next batch of commands; empty if no timer is due, or those that are due are in backoff.</summary>
+    /// <summary>Prepares the search for the next batch. Call no other member while that runs.</summary>
+    /// <returns>Null if no timer is due, or those that are due are in backoff.</returns>
     /// <param name="next">The next timers of the state.</param>
     /// <param name="state">The leader's state.</param>
     /// <param name="context">The clocks now, and the index that the first command is likely to get.</param>
     /// <param name="allowsWallClock">Whether the cluster's wall clock is confirmed.</param>
     /// <param name="now">The node's time.</param>
-    public Seq<Proposal> Collect(Timer<TCommand> next, TState state, ApplyContext context, bool allowsWallClock, MonotonicTime now)
+    public Lookahead? FindDue(Timer<TCommand> next, TState state, ApplyContext context, bool allowsWallClock, MonotonicTime now) =>
+        SelectDue(next, context, allowsWallClock, now) is { } first
+            ? new(() => Collect(first, next, state, context, allowsWallClock, now), () => Format(tried!.Bytes), context.Term, now)
+            : null;
+
+    private Seq<Proposal> Collect(
+        DueTimer first, Timer<TCommand> next, TState state, ApplyContext context, bool allowsWallClock, MonotonicTime now)
     {
-        List<Proposal>? batch = null;
+        var (batch, bytes, end) = (new List<Proposal>(), 0, view.Now + MaxLookahead);
         var (searchesElapsed, searchesWallClock) = (true, true);
-        for (var bytes = 0; SelectDue(next, context, allowsWallClock, now) is { } timer;)
+        for (var timer = first; timer is not null; timer = SelectDue(next, context, allowsWallClock, now))
         {
             var (clock, backoff, serialized) = (timer.Clock, timer.Clock.Backoff, timer.Bytes);
-            (batch ??= []).Add(new(new Payload.Command(requests.Ids.Next(PartNumber), FirstUnanswered: 0, serialized)));
+            batch.Add(new(new Payload.Command(requests.Ids.Next(PartNumber), FirstUnanswered: 0, serialized)));
             bytes += serialized.Length;
             isTurnOfWallClock = clock == elapsedClock;
 
             var ownContext = context with { Index = context.Index + (batch.Count - 1) };
             var (after, problem) = TryApply(state, serialized, ownContext);
             var following = problem is null ? GetNext(after, now) : next;
+
+            // The comparison skips what both states share, so it costs no more than the command has changed.
             if (problem is null && IsStillNext(following, timer))
-                problem = AreEqual(state, after, byValue: backoff.TryBeginComparison(now)) ? "changes nothing"
+                problem = SameValue.IsProven(state, after) ? "changes nothing"
                     : backoff.HasRepeatedTooLong(now) ? "has stayed the next one for a minute"
                     : null;
             if (problem is not null) backoff.OnFailure($"its command {Format(serialized)} {problem}", now);
@@ -102,10 +114,10 @@ internal sealed class DueTimers<TState, TCommand, TResult>(
                 searches = !DetectLoop(timer, state, ownContext, now) && clock.Loop.IsThrottled;
 
             (state, next) = (after, following);
-            if (batch.Count == MaxBatchCount || bytes >= MaxBatchBytes || view.Now - now > MaxLookahead) break;
+            if (batch.Count == MaxBatchCount || bytes >= MaxBatchBytes || view.Now > end) break;
         }
 
-        return batch is null ? [] : toSeq(batch.ToArray());
+        return toSeq(batch.ToArray());
     }
 
     /// <summary>The clocks take turns, so that no number of timers on one of them holds up the other.</summary>
@@ -140,7 +152,7 @@ internal sealed class DueTimers<TState, TCommand, TResult>(
         var (bytes, problem) = Serialize(command);
         clock.Backoff.OnDue(due, bytes, now);
         if (now < clock.Backoff.RetryAt) return null;
-        if (problem is null) return new(clock, due, command, bytes);
+        if (problem is null) return tried = new(clock, due, command, bytes);
 
         clock.Backoff.OnFailure($"its command cannot be proposed: {problem}", now);
         return null;
@@ -225,21 +237,6 @@ internal sealed class DueTimers<TState, TCommand, TResult>(
 
     private bool IsStillNext(Timer<TCommand> next, DueTimer fired) => fired.Clock.Find(next)
         .Exists(timer => timer.Due == fired.Due && Serialize(timer.Command).Bytes.Span.SequenceEqual(fired.Bytes.Span));
-
-    /// <param name="byValue">Whether to recognize a copy, such as a list that was filtered in vain. That reads both states.</param>
-    private bool AreEqual(TState before, TState after, bool byValue)
-    {
-        ulong GetDigest(TState state) => ValueDigest.Compute(stateMachine.GetComparedValue(state));
-
-        try
-        {
-            return EqualityComparer<TState>.Default.Equals(before, after) || (byValue && GetDigest(before) == GetDigest(after));
-        }
-        catch (Exception)
-        {
-            return false;       // the limit for repetitions decides instead
-        }
-    }
 
     private string Format(ReadOnlyMemory<byte> command) => CommandText.Format(stateMachine.CommandSerializer, command);
 

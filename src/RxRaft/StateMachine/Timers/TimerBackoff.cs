@@ -9,13 +9,9 @@ internal sealed class TimerBackoff
     /// <summary>Many items may have the same deadline and command. But a command that only counts its calls would never end.</summary>
     private static readonly TimeSpan MaxRepetition = TimeSpan.FromMinutes(1);
 
-    /// <summary>A timer that stays the next one for this time is worth a comparison of whole states.</summary>
-    private static readonly TimeSpan RepetitionBeforeComparison = TimeSpan.FromMilliseconds(100);
-
     private (long Due, ReadOnlyMemory<byte> Command)? timer;
     private MonotonicTime firstFired;
     private int failures;
-    private bool hasCompared;
 
     /// <summary>The timer must not fire before this time.</summary>
     public MonotonicTime RetryAt { get; private set; }
@@ -34,23 +30,13 @@ internal sealed class TimerBackoff
 
     public bool HasRepeatedTooLong(MonotonicTime now) => now - firstFired > MaxRepetition;
 
-    /// <summary>Returns whether to compare the states by value now: once for a timer that keeps firing, and after each backoff.</summary>
-    public bool TryBeginComparison(MonotonicTime now)
-    {
-        if (hasCompared || now - firstFired < RepetitionBeforeComparison) return false;
-
-        hasCompared = true;
-        return true;
-    }
-
     public void OnFailure(string cause, MonotonicTime now)
     {
         // The first text stays, because each new one would be logged as an alarm.
         Problem ??= cause;
         failures++;
         RetryAt = now + Retries.GetDelay(failures);
-        hasCompared = false;
     }
 
-    public void Reset() => (timer, failures, Problem, hasCompared, RetryAt) = (null, 0, null, false, MonotonicTime.Zero);
+    public void Reset() => (timer, failures, Problem, RetryAt) = (null, 0, null, MonotonicTime.Zero);
 }

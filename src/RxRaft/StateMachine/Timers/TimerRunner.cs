@@ -10,9 +10,10 @@ namespace RxRaft;
 /// <param name="view">The node.</param>
 /// <param name="clock">Ends the waits. It does not need the thread pool.</param>
 /// <param name="report">Submits an input to the node.</param>
-/// <param name="setAlarm">Gets each change of why timers are late; null when they are not.</param>
+/// <param name="setAlarm">Gets each change of an alarm: its message, or null at its end.</param>
 internal sealed class TimerRunner<TState, TCommand, TResult>(
-    DueTimers<TState, TCommand, TResult> dueTimers, LocalNodeView view, IScheduler clock, Action<Input> report, Action<string?> setAlarm)
+    DueTimers<TState, TCommand, TResult> dueTimers, LocalNodeView view, IScheduler clock, Action<Input> report,
+    Action<AlarmKind, string?> setAlarm)
 {
     /// <summary>A restart can lose the time since the last tick. So a timer is late by about an eighth of its remaining time.</summary>
     private const int TicksPerRemainingTime = 8;
@@ -20,7 +21,7 @@ internal sealed class TimerRunner<TState, TCommand, TResult>(
     private static readonly TimeSpan MinTickInterval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan MaxTickInterval = TimeSpan.FromMinutes(1);
 
-    /// <summary>The node drops entries for timers during a leadership transfer, or when its disks are full.</summary>
+    /// <summary>The node drops entries for timers during a leadership transfer, or when it has no space at all.</summary>
     private static readonly TimeSpan RetryBackoff = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The longest wait with a late timer or a wall-clock timer: nothing signals that a clock or the role has changed.</summary>
@@ -29,17 +30,25 @@ internal sealed class TimerRunner<TState, TCommand, TResult>(
     private static readonly TimeSpan ShortPause = TimeSpan.FromMilliseconds(1);
 
     private Action<MonotonicTime> wakeAt = _ => { };
+    private Action wake = () => { };
     private MonotonicTime nextWake = MonotonicTime.Never;
     private (LogPosition EntryBefore, MonotonicTime RetryAt) submitted;
     private TimerLateness lateness;
-    private string? alarm;
+    private string? alarm, hangAlarm;
+
+    /// <summary>The search for the next batch, until that is submitted. While it runs, only its thread uses the due timers.</summary>
+    private Lookahead? lookahead;
+
+    /// <summary>Runs a search on another thread, and calls the action after its end.</summary>
+    public required Action<Lookahead, Action> StartLookahead { get; init; }
 
     /// <summary>Adds a work item whenever <see cref="Check"/> must run although nothing was applied. Subscribe only once.</summary>
     public IObservable<StateMachineWorkItem> AddWakeUps(IObservable<StateMachineWorkItem> work) =>
         Observable.Create<StateMachineWorkItem>(items =>
         {
             var wait = new SerialDisposable();
-            wakeAt = time => wait.Disposable = clock.Schedule(time - view.Now, () => items.OnNext(new StateMachineWorkItem.CheckTimers()));
+            wake = () => items.OnNext(new StateMachineWorkItem.CheckTimers());
+            wakeAt = time => wait.Disposable = clock.Schedule(time - view.Now, wake);
             return new CompositeDisposable(work.Subscribe(items), wait);
         }).Synchronize();
 
@@ -50,18 +59,34 @@ internal sealed class TimerRunner<TState, TCommand, TResult>(
     /// <param name="applied">The state machine after the entries that it has applied; null if it has stopped applying.</param>
     public void Check(ReplicatedStateBuilder<TState, TResult>? applied)
     {
-        // Before the leader has applied an entry of its term, its state may lack a command that cancels a timer (§6.4).
         var node = view.State;
+        var isSearching = lookahead is { HasEnded: false };
+        WatchLookahead(isSearching);
+
+        // Before the leader has applied an entry of its term, its state may lack a command that cancels a timer (§6.4).
         if (node.Role is Role.Leader && applied?.Term == node.CurrentTerm)
         {
+            if (isSearching) return;
+
             CheckAsLeader(node, applied);
             if (alarm is not null) WakeBy(view.Now + PollInterval);     // if it is cut off, only a wake-up can end the alarm
             return;
         }
 
-        dueTimers.Reset();
         lateness = default;
         SetAlarm(null);
+        if (isSearching) return;
+
+        dueTimers.Reset();
+        lookahead = null;
+    }
+
+    private void WatchLookahead(bool isSearching)
+    {
+        var hang = isSearching ? hangAlarm ?? lookahead!.DescribeHang(view.Now) : null;
+        if (hang != hangAlarm) setAlarm(AlarmKind.TimerHangs, hang);
+        hangAlarm = hang;
+        if (isSearching) WakeBy(view.Now + PollInterval);
     }
 
     private void CheckAsLeader(NodeState node, ReplicatedStateBuilder<TState, TResult> applied)
@@ -72,6 +97,11 @@ internal sealed class TimerRunner<TState, TCommand, TResult>(
         if (node.Log.LastIndex < applied.LastApplied)                       // the step has not been published yet
         {
             WakeBy(now + ShortPause);
+        }
+        else if (lookahead?.Term == node.CurrentTerm)
+        {
+            Submit(node, new(node.CurrentTerm, applied.LastApplied, lookahead.Commands), now);
+            lookahead = null;
         }
         else if (node.Clock.LastTimerEntry == submitted.EntryBefore && now < submitted.RetryAt)
         {
@@ -85,6 +115,7 @@ internal sealed class TimerRunner<TState, TCommand, TResult>(
 
     private void FireOrWait(NodeState node, ReplicatedStateBuilder<TState, TResult> applied, MonotonicTime now)
     {
+        lookahead = null;
         var next = dueTimers.GetNext(applied.State, now);
         var allowsWallClock = WallClocks.IsConfirmed(node);
         var overdue = dueTimers.IsNextUnknown ? TimeSpan.MaxValue : TimeSpan.Zero;
@@ -98,9 +129,10 @@ internal sealed class TimerRunner<TState, TCommand, TResult>(
                 WallClock = new(node.Clock.GetWallClock(now) * TimeSpan.TicksPerMillisecond, TimeSpan.Zero),
             };
             overdue = TimerLateness.GetOverdueTime(next, context);
-            var commands = dueTimers.Collect(next, applied.State, context, allowsWallClock, now);
+            lookahead = dueTimers.FindDue(next, applied.State, context, allowsWallClock, now);
             var tickTime = GetTickTime(next, context, node, hasTimeOfTerm: applied.ClockTerm == node.CurrentTerm);
-            if (!commands.IsEmpty || tickTime <= now) Submit(node, new(node.CurrentTerm, applied.LastApplied, commands), now);
+            if (lookahead is not null) WakeBy(now + PollInterval);
+            else if (tickTime <= now) Submit(node, new(node.CurrentTerm, applied.LastApplied, Commands: []), now);
             else WakeBy(MonotonicTime.Min(tickTime, GetDueTime(next, context, allowsWallClock, now)));
         }
 
@@ -108,6 +140,7 @@ internal sealed class TimerRunner<TState, TCommand, TResult>(
         lateness = node.IsServicePaused ? default : lateness.Observe(overdue, now);     // a pause counts as an outage
         SetAlarm(DescribeProblem(waitsForClocks: next.AtWallClock.IsSome && !allowsWallClock));
         if (overdue > TimeSpan.Zero) WakeBy(now + PollInterval);
+        if (lookahead is not null) StartLookahead(lookahead, wake);     // last, because it takes over the due timers
     }
 
     private void Submit(NodeState node, Input.TimersDue due, MonotonicTime now)
@@ -164,7 +197,7 @@ internal sealed class TimerRunner<TState, TCommand, TResult>(
 
     private void SetAlarm(string? message)
     {
-        if (message != alarm) setAlarm(message);
+        if (message != alarm) setAlarm(AlarmKind.TimerStuck, message);
         alarm = message;
     }
 

@@ -1,6 +1,8 @@
 using System.Collections.Generic;
 using System.Collections.Immutable;
 using System.Linq;
+using System.Runtime.InteropServices;
+using System.Text.Json;
 
 namespace RxRaft;
 
@@ -10,6 +12,9 @@ namespace RxRaft;
 internal readonly record struct CopySize(long Whole, long Sharing)
 {
     private const int FieldBytes = 8, ObjectBytes = 24, ArrayBytes = 32, StringBytes = 36, NodeBytes = 48;
+
+    /// <summary>A JSON element is read with a document of its own, which has one array for its text and one for its tokens.</summary>
+    private const int JsonDocumentBytes = 160, JsonTokenBytes = 12;
 
     public static CopySize OfNull => Of(FieldBytes);
 
@@ -33,9 +38,14 @@ internal readonly record struct CopySize(long Whole, long Sharing)
     });
 
     /// <summary>Estimates what a collection needs beside its items.</summary>
-    public static CopySize EstimateNodes(object collection, int itemCount) =>
+    public static CopySize EstimateNodes(object collection, ValueShape shape, int itemCount) =>
         itemCount == 0 || collection is IOptional ? default
-        : Of(ObjectBytes + (IsArray(collection.GetType()) ? 0 : (long)itemCount * NodeBytes));
+        : Of(ObjectBytes + (long)itemCount * (shape.OptionalItemBytes + (IsArray(collection.GetType()) ? 0 : NodeBytes)));
+
+    /// <summary>Estimates a JSON element with all its parts.</summary>
+    public static CopySize EstimateJson(JsonElement element, long tokens) => element.ValueKind == JsonValueKind.Undefined
+        ? OfNull
+        : Of(JsonDocumentBytes + JsonMarshal.GetRawUtf8Value(element).Length + tokens * JsonTokenBytes);
 
     /// <summary>Returns the size of these items in a dictionary that can be shared. Only its first items are copied.</summary>
     public CopySize ForSharedDictionary(int itemCount) => this with { Sharing = Sharing / itemCount * LargeDictionaries.MaxCopiedItems };

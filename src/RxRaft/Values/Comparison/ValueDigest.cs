@@ -25,6 +25,9 @@ internal sealed class ValueDigest
     /// <summary>After that, each collection still gets this many items, up to twice as many parts, so none hides the others.</summary>
     private const int MinSampledItems = 1_000;
 
+    /// <summary>A value in JSON is visited as four parts, and the name of a property as two.</summary>
+    private const int PartsPerJsonToken = 3;
+
     private const ulong NullDigest = 0x6E756C6C_9E3779B9;
 
     private readonly Purpose purpose;
@@ -117,10 +120,11 @@ internal sealed class ValueDigest
     private ulong? Enter(object? value)
     {
         partCount++;
-        if (purpose == Purpose.Inspection && value is null) size += CopySize.OfNull;
-        if (value is null or JsonElement { ValueKind: JsonValueKind.Null }) return NullDigest;      // most serializers write both as null
+        var isNull = value is null or JsonElement { ValueKind: JsonValueKind.Null };        // most serializers write both as null
+        if (purpose == Purpose.Inspection && isNull) size += CopySize.OfNull;
+        if (isNull) return NullDigest;
 
-        (value, var shape) = ValueShape.Of(value);
+        (value, var shape) = ValueShape.Of(value!);
         if (purpose == Purpose.Inspection && machineDependence is null && shape.FindMachineDependence(value) is { } dependence)
             machineDependence = $"{string.Concat(frames.Take(depth).Select(frame => frame.CurrentPartName))} {dependence}";
 
@@ -147,7 +151,10 @@ internal sealed class ValueDigest
         var digest = frame.Complete();
         if (purpose == Purpose.Sample && frame.Value is ICollection all and not ValueType)
             digest = StableHash.Add(digest, (ulong)all.Count);
-        if (purpose == Purpose.Inspection) size += CopySize.EstimateNodes(frame.Value, frame.ItemCount);
+        if (purpose == Purpose.Inspection)
+            size = frame.Value is JsonElement json
+                ? frame.SizeBefore + CopySize.EstimateJson(json, tokens: 1 + (partCount - frame.FirstPart) / PartsPerJsonToken)
+                : size + CopySize.EstimateNodes(frame.Value, frame.Shape, frame.ItemCount);
         if (depth >= CyclicDepth) deepAncestors.Remove(frame.Value);
         if (partCount - frame.FirstPart <= MinCachedParts || frame.Value is ValueType) return digest;
 
@@ -175,6 +182,8 @@ internal sealed class ValueDigest
         private ulong digest;
 
         public readonly object Value => value;
+
+        public readonly ValueShape Shape => shape;
 
         public CopySize SizeBefore { get; init; }
 

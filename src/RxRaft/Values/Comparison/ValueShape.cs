@@ -45,9 +45,10 @@ internal sealed class ValueShape
     public bool IsImmutable { get; private init; }
 
     /// <summary>What its nullable structs and options take beyond one word each. They need that room also when they are empty.</summary>
-    public int OptionalBytes => optionalBytes >= 0 ? optionalBytes : optionalBytes = Members
-        .Where(member => IsOneOf(member.Type, typeof(Nullable<>), typeof(Option<>)))
-        .Sum(member => Math.Max(0, RuntimeHelpers.SizeOf(member.Type.TypeHandle) - sizeof(long)));
+    public int OptionalBytes => optionalBytes >= 0 ? optionalBytes : optionalBytes = Members.Sum(member => GetOptionalBytes(member.Type));
+
+    /// <summary>The same for each item of a collection.</summary>
+    public int OptionalItemBytes { get; private init; }
 
     public static ValueShape For(Type type) => Shapes.GetOrAdd(type, Create);
 
@@ -122,8 +123,14 @@ internal sealed class ValueShape
             IsOrdered = kind.IsOrdered,
             IsImmutable = IsImmutableCollection(type),
             Members = [.. ownMembers.Select(CreateMember)],
+            OptionalItemBytes = (type.GenericTypeArguments is [var item] ? item : type.GetElementType()) is { } known
+                ? GetOptionalBytes(known)
+                : 0,
         };
     }
+
+    private static int GetOptionalBytes(Type type) =>
+        IsOneOf(type, typeof(Nullable<>), typeof(Option<>)) ? Math.Max(0, RuntimeHelpers.SizeOf(type.TypeHandle) - sizeof(long)) : 0;
 
     private static bool IsImmutableScalar(Type type) =>
         type.IsValueType ? type != typeof(Memory<byte>)

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace RxRaft;
 
 /// <summary>Checks as many commands of a real node as a small share of its time allows.</summary>
@@ -14,14 +16,16 @@ internal sealed class SampledStateMachine<TState, TCommand, TResult> : StateMach
     private readonly DeterminismCheck<TState, TCommand, TResult> check;
     private readonly Func<MonotonicTime> now;
     private readonly System.Collections.Generic.HashSet<Type?> checkedTypes = [];
+    private readonly StrongBox<string?> finding;
     private MonotonicTime paidUntil;
-    private volatile string? finding;
 
-    public SampledStateMachine(IStateMachine<TState, TCommand, TResult> stateMachine, CheckDepth depth, Func<MonotonicTime> now)
+    /// <param name="finding">Gets the first problem. Instances that work on the same states on different threads share it.</param>
+    public SampledStateMachine(
+        IStateMachine<TState, TCommand, TResult> stateMachine, CheckDepth depth, Func<MonotonicTime> now, StrongBox<string?> finding)
         : base(stateMachine)
     {
-        check = new(stateMachine, depth, problem => finding ??= problem);
-        this.now = now;
+        check = new(stateMachine, depth, problem => finding.Value ??= problem);
+        (this.now, this.finding) = (now, finding);
     }
 
     public override (TState State, TResult Result) Apply(TState state, TCommand command, ApplyContext context)
@@ -54,10 +58,12 @@ internal sealed class SampledStateMachine<TState, TCommand, TResult> : StateMach
 
     /// <remarks>A snapshot calls this too, and so never keeps a state that a look-ahead has changed.</remarks>
     public override object? GetComparedValue(TState state) =>
-        finding is null ? base.GetComparedValue(state) : throw new StateMachineDefectException("the state machine has failed a check");
+        finding.Value is null
+            ? base.GetComparedValue(state)
+            : throw new StateMachineDefectException("the state machine has failed a check");
 
     private void ThrowIfFaulty()
     {
-        if (finding is not null) throw new StateMachineDefectException(finding);
+        if (finding.Value is { } problem) throw new StateMachineDefectException(problem);
     }
 }

@@ -200,13 +200,38 @@ public sealed class LeaderFitnessTests
     [Fact]
     public void Commands_are_rejected_only_when_no_voter_can_take_over()
     {
-        var oneShort = Report(ShortLeader, applied: 1, shortage: Shortage.Disk).State;
+        var leader = Leader.AcknowledgedBy(S3).Process(new Input.DiskSpaceChanged(DiskSpace.Low)).State;
+        var oneShort = Report(leader, applied: 1, shortage: Shortage.Disk).State;
         var allShort = Report(oneShort, applied: 1, shortage: Shortage.Disk, from: S3).State;
 
-        oneShort.Propose(1).Answer<RequestOutcome.NotLeader>();
-        allShort.Propose(1).Answer<RequestOutcome.Rejected>();
+        Assert.Null(SpaceShortage.FindRefusal(oneShort, isEssential: false));
+        Assert.NotNull(SpaceShortage.FindRefusal(allShort, isEssential: false));
         Assert.Equal(Shortage.None, SendHeartbeat(oneShort).MessageTo<AppendEntries>(S2).Shortage);
         Assert.Equal(Shortage.Disk, SendHeartbeat(allShort).MessageTo<AppendEntries>(S2).Shortage);
+    }
+
+    [Theory]
+    [InlineData(Shortage.Disk, true)]
+    [InlineData(Shortage.ExhaustedLog, false)]
+    public void Leader_without_a_reserve_transfers_to_a_voter_that_still_has_one(Shortage shortage, bool transfers)
+    {
+        var exhausted = Leader.Process(new Input.DiskSpaceChanged(DiskSpace.Critical)).State;
+
+        Assert.Equal(transfers, StartsTransfer(Report(exhausted, applied: 1, shortage: shortage)));
+    }
+
+    [Theory]
+    [InlineData(false), InlineData(true)]
+    public void Node_hands_over_again_for_saturation_only_if_it_was_saturated_as_a_follower(bool wasSaturated)
+    {
+        var saturated = new Input.StateMachineMeasured(new(StateMachineLoad.Saturated, IsSaturated: true, None));
+        var first = Report(Leader.Process(saturated).State, applied: 6);
+        var follower = Given.FollowerOf(S2) with { Preference = first.State.Preference with { SaturatedTerm = T(2) } };
+        if (wasSaturated) follower = follower.Process(saturated).State;
+
+        var again = Report((Leader with { Preference = follower.Preference }).Process(saturated).State, applied: 6);
+
+        Assert.Equal((true, wasSaturated), (StartsTransfer(first), StartsTransfer(again)));
     }
 
     [Theory]

@@ -23,9 +23,24 @@ public class SpaceShortageTests
         Given.FollowerOf(S2).Process(new Input.DiskSpaceChanged(DiskSpace.Sufficient)).State.Receive(S2, WholeSnapshot).State;
 
     [Fact]
-    public void Leader_below_the_reserve_rejects_commands_until_there_is_space_again()
+    public void Only_essential_commands_pass_while_the_reserve_is_in_use()
     {
         SetSpace(DiskSpace.Low, S1, S2, S3);
+
+        cluster.ProposeCommands(1);
+
+        Assert.Equal("b", cluster.GetReplicatedState(leader).State);
+        foreach (var node in new[] { leader, followers[0] })
+        {
+            Assert.Null(SpaceShortage.FindRefusal(cluster[node], isEssential: true));
+            Assert.Equal(RejectionCause.LowDiskSpace, SpaceShortage.FindRefusal(cluster[node], isEssential: false)?.Cause);
+        }
+    }
+
+    [Fact]
+    public void Leader_without_a_reserve_rejects_commands_until_there_is_space_again()
+    {
+        SetSpace(DiskSpace.Critical, S1, S2, S3);
         cluster.ProposeCommands(1);
         Assert.Equal(AlarmKind.LowDiskSpace, Assert.Single(cluster[leader].Alarms).Kind);
 
@@ -40,7 +55,7 @@ public class SpaceShortageTests
     [Fact]
     public void Follower_rejects_commands_itself_while_its_leader_does()
     {
-        SetSpace(DiskSpace.Low, S1, S2, S3);
+        SetSpace(DiskSpace.Critical, S1, S2, S3);
 
         cluster.Process(followers[0], new Input.Propose(Seq1(ClientScenario.CreateProposal(1))));
 
@@ -50,7 +65,7 @@ public class SpaceShortageTests
     [Fact]
     public void Forwarded_command_is_not_reported_as_rejected_because_a_copy_may_succeed()
     {
-        var low = ClientScenario.CreateLeader().Process(new Input.DiskSpaceChanged(DiskSpace.Low)).State;
+        var low = ClientScenario.CreateLeader().Process(new Input.DiskSpaceChanged(DiskSpace.Critical)).State;
 
         var after = low.Receive(S2, new Forward(T(4), Seq1(ClientScenario.CreateProposal(1))));
 
@@ -60,7 +75,7 @@ public class SpaceShortageTests
     [Fact]
     public void Commands_are_rejected_while_no_quorum_has_space()
     {
-        SetSpace(DiskSpace.Low, followers);
+        SetSpace(DiskSpace.Critical, followers);
         cluster.ProposeCommands(1);
         SetSpace(DiskSpace.Sufficient, followers[0]);
         cluster.ProposeCommands(1);
@@ -72,7 +87,7 @@ public class SpaceShortageTests
     [Fact]
     public void Space_of_a_follower_that_is_down_does_not_count_for_long()
     {
-        SetSpace(DiskSpace.Low, followers[0]);
+        SetSpace(DiskSpace.Critical, followers[0]);
         cluster.Stop(followers[1]);
 
         for (var i = 0; i < 3; i++)
@@ -157,12 +172,13 @@ public class SpaceShortageTests
     }
 
     [Fact]
-    public void Leader_whose_snapshots_fail_rejects_commands_when_its_log_is_full()
+    public void Leader_whose_snapshots_fail_rejects_commands_when_its_log_has_no_reserve()
     {
         var settings = Given.Settings with { Snapshots = new() { MaxLogBytes = 1_000 } };
-        var failing = ClientScenario.CreateLeader(settings: settings).RaiseAlarm(AlarmKind.SnapshotFailed, "a problem").State;
+        var failing = ClientScenario.CreateLeader(cluster: ClusterOf(1), settings: settings)
+            .RaiseAlarm(AlarmKind.SnapshotFailed, "a problem").State;
 
-        var full = failing.Propose(1_000).State.Propose(250);
+        var full = failing.Propose(1_000).State.Propose(500);
 
         Assert.Empty(full.Answers());
         Assert.Equal(RejectionCause.LogFull, full.State.Propose(1).Answer<RequestOutcome.Rejected>().Cause);

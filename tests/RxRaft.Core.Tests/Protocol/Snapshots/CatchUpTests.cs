@@ -166,9 +166,9 @@ public class CatchUpTests
         var scenario = new TransferScenario(NoTrailingEntries) { LinkBytesPerSecond = 2 * Megabyte };
         scenario.RunFor(seconds: 15);
 
-        scenario.Process(S2, new Input.DiskSpaceChanged(DiskSpace.Low));        // or the leader would hand over
+        scenario.Process(S2, new Input.DiskSpaceChanged(DiskSpace.Critical));       // or the leader would hand over
         scenario.RunFor(seconds: 1);
-        scenario.Process(S1, new Input.DiskSpaceChanged(DiskSpace.Low));
+        scenario.Process(S1, new Input.DiskSpaceChanged(DiskSpace.Critical));
         scenario.RunFor(seconds: 1);
 
         Assert.InRange(scenario.LogBytes, 0, Megabyte);

@@ -137,12 +137,10 @@ public sealed class StalledStateMachineTests : IDisposable
     }
 
     /// <summary>A preferred leader gets no leadership while it counts as saturated, which it is whenever it has to catch up.</summary>
-    [Theory]
-    [InlineData(true, StateMachineLoad.Saturated)]
-    [InlineData(false, StateMachineLoad.Low)]
-    public void Only_the_saturation_of_a_leader_is_remembered_for_more_than_10_s(bool isLeader, StateMachineLoad laterLoad)
+    [Fact]
+    public void Saturation_is_forgotten_after_10_s()
     {
-        var slow = isLeader ? leader : Followers[0];
+        var slow = Followers[0];
         getMillisecondsPerEntry = node => node == slow ? 500 : 0;
         RunClients(count: 1, seconds: 3);
         Assert.Equal(StateMachineLoad.Saturated, Cluster.GetState(slow).StateMachine.Load);
@@ -150,7 +148,7 @@ public sealed class StalledStateMachineTests : IDisposable
         getMillisecondsPerEntry = _ => 0;
         Cluster.RunFor(TimeSpan.FromSeconds(12));
 
-        Assert.Equal(laterLoad, Cluster.GetState(slow).StateMachine.Load);
+        Assert.Equal(StateMachineLoad.Low, Cluster.GetState(slow).StateMachine.Load);
     }
 
     [Theory]
@@ -168,13 +166,13 @@ public sealed class StalledStateMachineTests : IDisposable
     }
 
     [Fact]
-    public void Load_that_follows_the_leader_tries_each_node_once_in_a_minute()
+    public void Load_that_follows_the_leader_tries_each_node_at_most_once()
     {
         getMillisecondsPerEntry = node => Cluster.Leader == node ? 200 : 0;
 
-        RunClients(count: 4, seconds: 55);
+        RunClients(count: 4, seconds: 700);
 
-        Assert.Equal(2, Transfers.Count());
+        Assert.InRange(Transfers.Count(), 1, 3);
     }
 
     [Fact]

@@ -261,6 +261,50 @@ public sealed class TimerTests : IDisposable
         Assert.Contains("changes nothing", Assert.Single(jobs[leader].Status.Alarms).Message, StringComparison.Ordinal);
     }
 
+    [Theory, InlineData(3), InlineData(8)]
+    public void Slow_timer_fires_and_moves_no_leadership(int seconds)
+    {
+        var term = cluster.GetState(Leader).CurrentTerm;
+        Propose(new(Add: 1, After: Second));
+        cluster.SlowDownTimers(_ => seconds * Second);
+
+        for (var second = 0; second < 2 * seconds + 3; second++)
+        {
+            _ = cluster.GetNode<Book, Command, int>(Leader).ProposeAsync(new(Cancel: 99));
+            cluster.RunFor(Second);
+        }
+
+        Assert.Single(State.Fired);
+        Assert.Equal(term, cluster.GetState(Leader).CurrentTerm);
+    }
+
+    [Fact]
+    public void Timer_that_hangs_only_at_the_leader_fires_at_the_next_one()
+    {
+        var former = Leader;
+        Propose(new(Add: 1, After: Second));
+        cluster.SlowDownTimers(_ => Leader == former ? TimeSpan.FromDays(1) : TimeSpan.Zero);
+
+        cluster.RunFor(14 * Second);
+
+        Assert.Single(State.Fired);
+        Assert.Equal(AlarmKind.TimerHangs, Assert.Single(cluster[former].Status.Alarms).Kind);
+    }
+
+    [Fact]
+    public void Timer_that_hangs_everywhere_stops_no_command_and_tries_each_node_once()
+    {
+        var term = cluster.GetState(Leader).CurrentTerm;
+        Propose(new(Add: 1, After: Second));
+        cluster.SlowDownTimers(_ => TimeSpan.FromDays(1));
+
+        cluster.RunFor(120 * Second);
+        Propose(new(Cancel: 1));
+
+        Assert.Equal(term.Value + 2, cluster.GetState(Leader).CurrentTerm.Value);
+        Assert.Equal(Enumerable.Repeat(AlarmKind.TimerHangs, 3), Alarms.Where(kind => kind != AlarmKind.TimerStuck));
+    }
+
     [Fact]
     public void Alarm_ends_with_the_leadership()
     {
