@@ -16,79 +16,125 @@ public static class RaftSingletonExtensions
     /// Not that of a scheduler such as Quartz, whose next owner would repeat or miss occurrences: use <c>AddJob</c> for each of its jobs.
     /// </typeparam>
     /// <param name="builder">From <c>AddRaft</c> or <c>AddRaftClient</c>.</param>
+    /// <param name="onLeaseLost">Whether the service restarts, or its process exits. All services with one name need the same.</param>
     /// <param name="name">
     /// Services with one name run together, in one replica. 1 to 64 ASCII letters, digits, dots, hyphens and underscores. By default
     /// <see cref="IHostEnvironment.ApplicationName"/>.
     /// </param>
-    /// <param name="configure">Sets <c>CanRestart</c>, a health check or a progress timeout. Called at once.</param>
-    /// <exception cref="ArgumentException">The name is invalid, or the type was already added under it with other options.</exception>
+    /// <param name="configure">Sets a health check or a progress timeout. Called at once.</param>
+    /// <exception cref="ArgumentException">
+    /// The choice or the name is invalid, or the type was already added under that name with other options.
+    /// </exception>
     /// <remarks>
-    /// By default the service is constructed with the host, starts at most once, and stops in the host's order. <b>If the active replica
-    /// loses its lease, its process exits with the code 1,</b> as a controller of Kubernetes does. So run it under a supervisor.
-    /// If a library has added the type as a hosted service before, this call takes that registration over.
-    /// <para>
     /// The start of the host throws an <see cref="InvalidOperationException"/> if the type would also run as a plain hosted service, if the
-    /// services of one name differ in <c>CanRestart</c>, or if a process with a node has not set that option. This calls
+    /// services of one name differ in their choice, or if a process with a node has chosen <see cref="OnLeaseLost.Exit"/>. This calls
     /// <c>AddWorkers</c>, which every node needs too.
-    /// </para>
     /// </remarks>
     public static RaftClusterBuilder AddSingletonService<[DynamicallyAccessedMembers(PublicConstructors)] T>(
-        this RaftClusterBuilder builder, string? name = null, Action<SingletonOptions>? configure = null)
+        this RaftClusterBuilder builder, OnLeaseLost onLeaseLost, string? name = null, Action<WorkOptions>? configure = null)
         where T : class, IHostedService
     {
-        if (name is not null) WorkerRegistration.RequireName(name);
-        var added = new SingletonRegistration(typeof(T), name, WorkOptions.Create(configure), own => own.GetRequiredService<T>());
-        var services = builder.AddWorkers().Services.AddWorkContext();
-        var singletons = WorkerRegistration.Find(services)!.Singletons;
-        if (singletons.Find(one => (one.Type, one.Name) == (added.Type, name)) is { } earlier)
-            return earlier.Options.IsSameAs(added.Options)
-                ? builder
-                : throw new ArgumentException($"{typeof(T).Name} was added twice, with different options: add it once", nameof(configure));
-
-        if (singletons is [])
-        {
-            // First, so that the container disposes of it after all that the hosted services use.
-            services.AddSingleton(SingletonGroups.Create);
-            services.Insert(0, ServiceDescriptor.Singleton<IHostedService>(provider => provider.GetRequiredService<SingletonGroups>()));
-        }
-
-        singletons.Add(AddProxy<T>(services, added));
+        var services = Prepare(builder, onLeaseLost, name);
+        AddProxy(services, services.Count, RegisterType(services, typeof(T), name, onLeaseLost, WorkOptions.Create(configure)));
         return builder;
     }
 
-    /// <inheritdoc cref="AddSingletonService{T}(RaftClusterBuilder, string, Action{SingletonOptions})"/>
-    public static RaftClusterBuilder AddSingletonService<[DynamicallyAccessedMembers(PublicConstructors)] T>(
-        this RaftClusterBuilder builder, Action<SingletonOptions> configure)
-        where T : class, IHostedService => builder.AddSingletonService<T>(name: null, configure);
-
-    /// <inheritdoc cref="AddSingletonService{T}(RaftClusterBuilder, string, Action{SingletonOptions})"/>
+    /// <inheritdoc cref="AddSingletonService{T}(RaftClusterBuilder, OnLeaseLost, string, Action{WorkOptions})"/>
     public static RaftBuilder AddSingletonService<[DynamicallyAccessedMembers(PublicConstructors)] T>(
-        this RaftBuilder builder, string? name = null, Action<SingletonOptions>? configure = null)
-        where T : class, IHostedService => (RaftBuilder)AddSingletonService<T>((RaftClusterBuilder)builder, name, configure);
+        this RaftBuilder builder, OnLeaseLost onLeaseLost, string? name = null, Action<WorkOptions>? configure = null)
+        where T : class, IHostedService => (RaftBuilder)AddSingletonService<T>((RaftClusterBuilder)builder, onLeaseLost, name, configure);
 
-    /// <inheritdoc cref="AddSingletonService{T}(RaftClusterBuilder, string, Action{SingletonOptions})"/>
-    public static RaftBuilder AddSingletonService<[DynamicallyAccessedMembers(PublicConstructors)] T>(
-        this RaftBuilder builder, Action<SingletonOptions> configure)
-        where T : class, IHostedService => builder.AddSingletonService<T>(name: null, configure);
-
-    /// <summary>Gives the service its place among the hosted services: the next one, or that of an earlier registration.</summary>
-    private static SingletonRegistration AddProxy<[DynamicallyAccessedMembers(PublicConstructors)] T>(
-        IServiceCollection services, SingletonRegistration added)
-        where T : class, IHostedService
+    /// <summary>Makes singleton services of all hosted services that a function registers, such as those of a message bus.</summary>
+    /// <param name="builder">From <c>AddRaft</c> or <c>AddRaftClient</c>.</param>
+    /// <param name="onLeaseLost">Usually <see cref="OnLeaseLost.Exit"/>, because few libraries can start twice in one process.</param>
+    /// <param name="register">Called at once, with the application's services. All else that it adds stays as it is.</param>
+    /// <param name="name">Services with one name run together, in one replica. By default the name of the application.</param>
+    /// <param name="configure">Sets a health check or a progress timeout for each of the services. Called at once.</param>
+    /// <exception cref="ArgumentException">
+    /// The choice or the name is invalid. Or the function adds no hosted service, or one of RxRaft. Or the services should restart, but one
+    /// is registered as a factory or an instance, which may not give a new one.
+    /// </exception>
+    /// <remarks>The rules are those of <c>AddSingletonService</c>. Each service keeps its place in the order of the host.</remarks>
+    public static TBuilder AddSingletonServices<TBuilder>(
+        this TBuilder builder, OnLeaseLost onLeaseLost, Action<IServiceCollection> register, string? name = null,
+        Action<WorkOptions>? configure = null)
+        where TBuilder : RaftClusterBuilder
     {
-        var proxy = ServiceDescriptor.Singleton<IHostedService, SingletonProxy<T>>();
-        var hosted = added.CanRestart ? null : services.FirstOrDefault(one => !one.IsKeyedService && one.IsHosted(typeof(T)));
-        if (hosted is null) services.Add(proxy);
-        else services[services.IndexOf(hosted)] = proxy;
+        ArgumentNullException.ThrowIfNull(register);
+        var services = Prepare(builder, onLeaseLost, name);
+        var (options, earlier) = (WorkOptions.Create(configure), services.ToArray());
+        register(services);
+        var added = services.Except(earlier).Where(one => one.ServiceType == typeof(IHostedService) && !one.IsKeyedService).ToArray();
+        if (FindProblem(added, onLeaseLost) is { } problem) throw new ArgumentException(problem, nameof(register));
 
-        if (hosted?.ImplementationInstance is T instance) return added with { Resolve = _ => instance };
-        if (hosted?.ImplementationFactory is { } create)
+        foreach (var hosted in added)
         {
-            services.AddKeyedSingleton(serviceKey: hosted, (provider, _) => (T)create(provider));
-            return added with { Resolve = provider => provider.GetRequiredKeyedService<T>(hosted) };
+            var position = services.IndexOf(hosted);
+            services.RemoveAt(position);
+            AddProxy(services, position, hosted.ImplementationType is { } type
+                ? RegisterType(services, type, name, onLeaseLost, options)
+                : new(Type: null, name, onLeaseLost, options, RegisterInstance(services, hosted)));
         }
 
-        services.TryAddScoped<T>();
-        return added;
+        return builder;
+    }
+
+    private static IServiceCollection Prepare(RaftClusterBuilder builder, OnLeaseLost onLeaseLost, string? name)
+    {
+        if (name is not null) WorkerRegistration.RequireName(name);
+        if (!Enum.IsDefined(onLeaseLost))
+            throw new ArgumentException($"The choice is {onLeaseLost}: pass OnLeaseLost.Restart or OnLeaseLost.Exit", nameof(onLeaseLost));
+
+        var services = builder.AddWorkers().Services.AddWorkContext();
+        if (services.Any(one => one.ServiceType == typeof(SingletonGroups))) return services;
+
+        // First, so that the container disposes of it after the other hosted services.
+        services.AddSingleton(SingletonGroups.Create);
+        services.Insert(0, ServiceDescriptor.Singleton<IHostedService, SingletonGroups>(own => own.GetRequiredService<SingletonGroups>()));
+        return services;
+    }
+
+    private static string? FindProblem(ServiceDescriptor[] added, OnLeaseLost onLeaseLost) =>
+        added is [] ? "The function adds no hosted service: call the library's registration within it, and not before it as well"
+        : added.Any(IsOfRxRaft) ? "The function adds a hosted service of RxRaft, which every replica needs: make that call outside of it"
+        : onLeaseLost == OnLeaseLost.Restart && added.Any(one => one.ImplementationType is null)
+            ? "The function adds a hosted service as a factory or an instance, so a restart might get the old one: pass OnLeaseLost.Exit"
+        : null;
+
+    private static bool IsOfRxRaft(ServiceDescriptor hosted) =>
+        (hosted.ImplementationType?.Assembly ?? hosted.ImplementationFactory?.Method.DeclaringType?.Assembly) is { } assembly
+        && (assembly == typeof(RaftBuilder).Assembly || assembly == typeof(RaftWorkers).Assembly);
+
+    private static SingletonRegistration RegisterType(
+        IServiceCollection services, [DynamicallyAccessedMembers(PublicConstructors)] Type type, string? name, OnLeaseLost onLeaseLost,
+        WorkOptions options)
+    {
+        services.TryAddScoped(type);
+        return new(type, name, onLeaseLost, options, scope => (IHostedService)scope.GetRequiredService(type));
+    }
+
+    /// <summary>Keeps a factory in the container, which then disposes of its service as before.</summary>
+    private static Func<IServiceProvider, IHostedService> RegisterInstance(IServiceCollection services, ServiceDescriptor hosted)
+    {
+        if (hosted.ImplementationFactory is not { } create) return _ => (IHostedService)hosted.ImplementationInstance!;
+
+        services.AddKeyedSingleton(serviceKey: hosted, (provider, _) => create(provider));
+        return scope => (IHostedService)scope.GetRequiredKeyedService<object>(hosted);
+    }
+
+    /// <summary>Gives the service its place among the hosted services, unless another module has already added it.</summary>
+    private static void AddProxy(IServiceCollection services, int position, SingletonRegistration added)
+    {
+        var singletons = WorkerRegistration.Find(services)!.Singletons;
+        if (added.Type is not null && singletons.Find(one => (one.Type, one.Name) == (added.Type, added.Name)) is { } earlier)
+        {
+            if (earlier.HasSameOptions(added)) return;
+
+            throw new ArgumentException($"{added.Subject} was added twice, with different options: add it once");
+        }
+
+        singletons.Add(added);
+        services.Insert(position, ServiceDescriptor.Singleton<IHostedService, SingletonProxy>(
+            provider => new(provider.GetRequiredService<SingletonGroups>().Add(added))));
     }
 }

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using RxRaft;
 using RxRaft.Hosting;
@@ -23,7 +24,7 @@ public static class InMemoryRaftExtensions
             throw new InvalidOperationException($"The services have no node and no client: call {nameof(UseInMemoryRaft)} after AddRaft "
                 + "or AddRaftClient, as in ConfigureTestServices");
 
-        services.ConfigureAll<RaftClientOptions>(options => options.UsesLocalVoter = true);
+        services.PreventProcessExit().ConfigureAll<RaftClientOptions>(options => options.UsesLocalVoter = true);
         return services.PostConfigure<RaftOptions>(options =>
         {
             SingleNode.DescribeInMemory(options, SingleNode.CreateUniqueName());
@@ -45,6 +46,20 @@ public static class InMemoryRaftExtensions
         var transport = node.GetService<TcpTransport>()
             ?? throw new InvalidOperationException("These services have no node: pass those of the application that calls AddRaft");
         var cluster = node.GetRequiredService<IOptions<RaftOptions>>().Value.Cluster;
-        return services.PostConfigureAll<RaftClientOptions>(options => options.Redirect(cluster, $"{transport.LocalEndPoint}"));
+        return services.PreventProcessExit()
+            .PostConfigureAll<RaftClientOptions>(options => options.Redirect(cluster, $"{transport.LocalEndPoint}"));
+    }
+
+    /// <summary>Keeps singleton services with <c>OnLeaseLost.Exit</c> from ending the test runner. They only stop their host.</summary>
+    /// <param name="services">Services of the application.</param>
+    /// <remarks>
+    /// Call it if a test connects its host to real voters. The other methods of this class include it. The work is then handed over when
+    /// the host has stopped, and not when the process ends.
+    /// </remarks>
+    public static IServiceCollection PreventProcessExit(this IServiceCollection services)
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        services.TryAddSingleton<TestProcessMarker>();
+        return services;
     }
 }

@@ -15,6 +15,7 @@ internal sealed class SimulatedApplication : IProcessEnvironment, IDisposable
     private readonly IScheduler scheduler;
     private readonly SimulatedLog log;
     private readonly IHost host;
+    private readonly List<(Func<Task> Action, TimeSpan MaxDelay)> exitActions = [];
     private IMeterFactory? meters;
     private Action? kill;
 
@@ -55,8 +56,6 @@ internal sealed class SimulatedApplication : IProcessEnvironment, IDisposable
     WorkTracker IProcessEnvironment.Work => Work;
 
     TimeSpan? IProcessEnvironment.ShutdownTimeout => ShutdownTimeout;
-
-    bool IProcessEnvironment.IsTestRunner => false;
 
     INetwork IProcessEnvironment.Network => Sockets;
 
@@ -108,6 +107,8 @@ internal sealed class SimulatedApplication : IProcessEnvironment, IDisposable
     public void SetFailureExitCode() { }
 
     public void EnforceFailureExitCode() { }
+
+    public void OnExit(Func<Task> action, TimeSpan maxDelay) => exitActions.Add((action, maxDelay));
 
     public void Exit(string message, Action log, TimeSpan flushTime)
     {
@@ -165,6 +166,7 @@ internal sealed class SimulatedApplication : IProcessEnvironment, IDisposable
             await host.StopAsync(timeout.Token);
         });
         await LogFailureAsync(() => ((IAsyncDisposable)host).DisposeAsync().AsTask());
+        foreach (var (action, maxDelay) in exitActions) await Task.WhenAny(action(), Task.Delay(maxDelay, Process.Time));
         if (!Process.HasEnded) onExited();
     }
 

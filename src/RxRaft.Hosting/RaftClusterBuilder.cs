@@ -1,6 +1,5 @@
 using System.Collections.Generic;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Options;
 
 namespace RxRaft.Hosting;
 
@@ -15,9 +14,8 @@ public class RaftClusterBuilder
     /// <summary>Returns the connections of the remote client. Null at a node.</summary>
     internal Func<IServiceProvider, RequestSender>? GetSender { get; init; }
 
-    /// <summary>Returns whether the whole cluster is in this process, at a port that no other one knows. Call it after the start.</summary>
-    internal Func<IServiceProvider, bool> HasLocalCluster { get; init; } =
-        provider => SingleNode.IsLocal(provider.GetRequiredService<IOptions<RaftOptions>>().Value);
+    /// <summary>Returns whether the remote client has a <see cref="LocalVoter"/>. Call it after the client was created.</summary>
+    internal Func<IServiceProvider, bool> HasLocalVoter { get; init; } = _ => false;
 
     /// <summary>The further types under which the remote client may be injected. The container disposes of it once for each.</summary>
     internal Type[] ClientAliases { get; init; } = [];

@@ -122,7 +122,7 @@ public static class RaftServiceCollectionExtensions
         var builder = new RaftClusterBuilder(services)
         {
             GetSender = provider => provider.GetRequiredService<RaftClient<TState, TCommand, TResult>>().Sender,
-            HasLocalCluster = provider => provider.GetRequiredService<LocalVoter<TState, TCommand, TResult>>().HasStarted,
+            HasLocalVoter = provider => provider.GetRequiredService<LocalVoter<TState, TCommand, TResult>>().HasStarted,
             ClientAliases = [typeof(IRaftClient<TState, TCommand, TResult>), typeof(IRaftClient<TState>), typeof(RaftClient<TState>)],
         };
         ClientRegistration.AddConfigured(services, stateMachine, configure, builder.ClientParts, AddLocalVoter);

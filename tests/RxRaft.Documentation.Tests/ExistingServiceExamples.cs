@@ -1,6 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
+using RxRaft.Coordination;
 using RxRaft.DistributedLock;
 
 namespace RxRaft.Documentation;
@@ -20,8 +21,8 @@ public sealed class ExistingServiceExamples
         // begin-snippet: existing-services-example
         builder.Services.AddHealthChecks().AddCheck<DatabaseCheck>("database");
         builder.Services.AddRaftClient(builder.Configuration.GetSection("Raft"))
-            .AddSingletonService<OrderPoller>(work => work.HealthCheck = "database")    // instead of AddHostedService<OrderPoller>()
-            .AddLocks();                                                                // only for the migrations below
+            .AddSingletonService<OrderPoller>(OnLeaseLost.Restart, configure: work => work.HealthCheck = "database")
+            .AddLocks();        // only for the migrations below
         // end-snippet
         using var app = builder.Build();
 

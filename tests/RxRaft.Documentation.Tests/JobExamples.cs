@@ -49,7 +49,7 @@ public sealed class JobExamples
         // begin-snippet: jobs-example
         services.AddRaftClient(section)     // or AddRaft
             .AddJob<NightlyReport>("report", "0 3 * * *", TimeZoneInfo.FindSystemTimeZoneById("Europe/Berlin"))
-            .AddSingletonService<Sweeper>("sweeper", work => work.CanRestart = true);
+            .AddSingletonService<Sweeper>(OnLeaseLost.Restart, "sweeper");
         // end-snippet
     }
 

@@ -6,7 +6,7 @@ using System.Reflection;
 
 namespace RxRaft.Tool.Tests;
 
-/// <summary>What a supervisor sees of a replica with singleton services. A test runner never exits, so this needs a child.</summary>
+/// <summary>What a supervisor sees of a replica with singleton services. That needs a child process.</summary>
 public sealed class ProcessExitTests : IDisposable
 {
     private static readonly string Service =

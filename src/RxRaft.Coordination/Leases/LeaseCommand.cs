@@ -83,4 +83,5 @@ public sealed record LeaseResult
 
 /// <param name="Version">Nothing happens if the lease has another <see cref="LeaseEntry.Version"/> by now.</param>
 /// <param name="Remaining">For how long the holder may still rely on the lease.</param>
-internal readonly record struct SilentLease(LeaseId Id, ulong Version, TimeSpan Remaining);
+/// <param name="FollowsStall">See <see cref="LeaseEntry.FollowsStall"/>.</param>
+internal readonly record struct SilentLease(LeaseId Id, ulong Version, TimeSpan Remaining, bool FollowsStall = false);

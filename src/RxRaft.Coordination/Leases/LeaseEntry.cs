@@ -32,6 +32,10 @@ internal sealed record LeaseEntry(TimeSpan Lifetime, string Process, DateTimeOff
     /// <summary>Whether an operator has revoked it, or it comes from before a restore.</summary>
     public bool IsRevoked { get; init; }
 
+    /// <summary>Whether its holder has fallen silent during a stall of the leader, or right after it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool FollowsStall { get; init; }
+
     /// <summary>In the order of their latest changes.</summary>
     public ImmutableSortedSet<LeaseClaim> Claims { get; init; } = [];
 
@@ -42,7 +46,10 @@ internal sealed record LeaseEntry(TimeSpan Lifetime, string Process, DateTimeOff
     public bool HasDeadline => Deadline != TimeSpan.MaxValue;
 
     public LeaseEntry Renew(ApplyContext context) =>
-        this with { Deadline = TimeSpan.MaxValue, Term = context.Term.Value, Version = context.Index.Value };
+        this with { Deadline = TimeSpan.MaxValue, FollowsStall = false, Term = context.Term.Value, Version = context.Index.Value };
+
+    /// <summary>Returns whether an expiry in a term follows an outage of the voters: an election, or a stall of their leader.</summary>
+    public bool FollowsOutage(Term current) => FollowsStall || Term < current.Value;
 
     /// <param name="termStart">See <see cref="LeaseTable.TermStart"/>.</param>
     public LeaseEntry Issue(long token, long termStart) => this with

@@ -56,6 +56,9 @@ public sealed class LeaseKeeper : IDisposable
     /// <summary>Calls <see cref="WorkTracker.Hold"/> for a resource; null outside a simulation.</summary>
     internal Func<string, IDisposable?>? Track { get; init; }
 
+    /// <summary>Whether it keeps its lease until the process ends.</summary>
+    internal bool IgnoresDisposal { get; set; }
+
     internal LeaseSchedule Schedule => runner.State;
 
     internal MonotonicTime Now => new(clock.Elapsed);
@@ -101,6 +104,8 @@ public sealed class LeaseKeeper : IDisposable
     /// <summary>Loses all claims. The lease is left to expire, because their holders may still be at work.</summary>
     public void Dispose()
     {
+        if (IgnoresDisposal) return;
+
         isDisposed = true;
         Step(new LeaseInput.Stopped());
         runner.Dispose();

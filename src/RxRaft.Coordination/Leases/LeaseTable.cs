@@ -292,7 +292,11 @@ public sealed record LeaseTable
 
     private LeaseTable SetDeadline(SilentLease silent, ApplyContext context) =>
         Entries.GetValueOrDefault(silent.Id) is { HasDeadline: false } entry && entry.Version == silent.Version
-            ? Set(silent.Id, entry with { Deadline = context.ElapsedTime + Durations.Min(silent.Remaining, entry.Lifetime) })
+            ? Set(silent.Id, entry with
+            {
+                Deadline = context.ElapsedTime + Durations.Min(silent.Remaining, entry.Lifetime),
+                FollowsStall = silent.FollowsStall,
+            })
             : this;
 
     private (LeaseTable, IReadOnlyList<LeaseId>, LeaseResult) Expire(TimeSpan now)

@@ -20,6 +20,9 @@ internal sealed record LeaseWatch(Term Term, int RenewalsPerLifetime)
 {
     private ImmutableDictionary<LeaseId, Contact> Contacts { get; init; } = ImmutableDictionary<LeaseId, Contact>.Empty;
 
+    /// <summary>The end and the length of the leader's latest stall.</summary>
+    private (TimeSpan End, TimeSpan Length) LastStall { get; init; }
+
     /// <summary>Renews a lease in memory. Only while the node holds its leader lease.</summary>
     /// <returns>Also the reply; null if the renewal needs the log.</returns>
     public (LeaseWatch Watch, LeaseResult? Result) Renew(LeaseTable table, LeaseCommand.Renew renew, TimeSpan now)
@@ -49,7 +52,7 @@ internal sealed record LeaseWatch(Term Term, int RenewalsPerLifetime)
             var contact = GetContact(id, entry, now);
             var silence = now - contact.Time;
             if (silence > GetMaxSilence(entry.Lifetime)) contact = contact with { IsSilent = true };
-            if (contact.IsSilent) silent.Add(new(id, entry.Version, entry.Lifetime - silence));
+            if (contact.IsSilent) silent.Add(new(id, entry.Version, entry.Lifetime - silence, FollowsStall(contact, entry)));
             contacts[id] = contact;
         }
 
@@ -62,8 +65,12 @@ internal sealed record LeaseWatch(Term Term, int RenewalsPerLifetime)
     {
         var contacts = Contacts.ToBuilder();
         foreach (var (id, contact) in Contacts) contacts[id] = contact with { Time = Durations.Min(contact.Time + stall, now) };
-        return this with { Contacts = contacts.ToImmutable() };
+        return this with { Contacts = contacts.ToImmutable(), LastStall = (now, stall) };
     }
+
+    /// <summary>Whether the stall can have cost the holder its lease. A renewal that has waited for its end shows no life.</summary>
+    private bool FollowsStall(Contact contact, LeaseEntry entry) =>
+        LastStall.Length >= entry.Lifetime / 3 && contact.Time - LastStall.End < GetMaxSilence(entry.Lifetime);
 
     /// <summary>A little more than the time between renewals. If the holder is only late, that costs two commands.</summary>
     private TimeSpan GetMaxSilence(TimeSpan lifetime) => lifetime / RenewalsPerLifetime + lifetime / 16;

@@ -33,16 +33,15 @@ internal static class GroupBalancer
         else if (!isTolerated) group.EvictUnhealthy(id);
     }
 
-    /// <param name="hasDied">False if it has left on request.</param>
-    public static void Remove(this GroupEditor group, Guid id, bool hasDied)
+    public static void Remove(this GroupEditor group, Guid id, Departure departure)
     {
         var member = group.State.Members[id];
         group.Evict(id, Revocation.NoWork);
-        foreach (var number in member.Owned) group.EndOwnership(number, hasDied);
+        foreach (var number in member.Owned) group.EndOwnership(number, hasDied: departure == Departure.Crash);
         group.SetMember(id, member: null);
 
-        group.HasLostMember |= hasDied;
-        if (!hasDied) group.State = group.State with { KeptUntil = default };
+        group.HasLostMember |= departure != Departure.Planned;
+        if (departure == Departure.Planned) group.State = group.State with { KeptUntil = default };
         else if (member.HasWork) group.State = group.State with { KeptUntil = group.Now + AbandonedMemory };
     }
 

@@ -90,6 +90,19 @@ internal enum MemberStanding
     Unhealthy = 4,
 }
 
+/// <summary>Why a member is removed from its group.</summary>
+internal enum Departure
+{
+    /// <summary>It has left on request.</summary>
+    Planned,
+
+    /// <summary>Its lease has expired after an outage of the voters. That says nothing about its work.</summary>
+    Outage,
+
+    /// <summary>Its lease has expired for another reason.</summary>
+    Crash,
+}
+
 /// <summary>A partition in a share. The last one moves first.</summary>
 /// <param name="Order">Grows with each move, so the newest move first: their caches have had the least time to fill.</param>
 internal readonly record struct PartitionPlace(long Order, int Number) : IComparable<PartitionPlace>

@@ -8,7 +8,7 @@ internal static class PartitionFailover
 {
     private static readonly Backoff Stay = new(TimeSpan.FromMinutes(1), TimeSpan.FromMinutes(15));
 
-    /// <summary>A check that has passed for this long beside the work starts a new count. Separate outages must not add up.</summary>
+    /// <summary>Work that has run for this long without an interruption starts a new count. Separate outages must not add up.</summary>
     private static readonly TimeSpan HealthyRun = TimeSpan.FromMinutes(1);
 
     /// <summary>Records what the owner of a partition says about its work.</summary>
@@ -28,12 +28,8 @@ internal static class PartitionFailover
     }
 
     /// <summary>Counts a health check that takes work from its owner as a failure. So endless moves raise the alarm.</summary>
-    public static void RecordFailedCheck(this GroupEditor group, int number, string check)
-    {
-        var record = group.State.Records[number];
-        var count = group.Now - record.RunsFrom < HealthyRun ? (record.Failure?.Count ?? 0) + 1 : 1;
-        group.SetFailure(number, count, $"the health check '{check}'", backoff: TimeSpan.Zero);
-    }
+    public static void RecordFailedCheck(this GroupEditor group, int number, string check) =>
+        group.RecordInterruption(number, $"the health check '{check}'");
 
     /// <summary>Gives a partition to the next member, if there is another one.</summary>
     public static void PassOn(this GroupEditor group, int number)
@@ -89,19 +85,15 @@ internal static class PartitionFailover
         var record = group.State.Records[number];
         var runTime = group.Now - record.RunsFrom;
         var hasStarted = !record.Assignment!.IsOffer && runTime >= TimeSpan.Zero && !group.IsJob;
-        if (hasStarted && hasDied)
+
+        // A process that exits on purpose has the backoff of its supervisor.
+        if (hasStarted && hasDied && group.State.Members[record.Owner!.Value].StartsOnce)
+            group.RecordInterruption(number, CrashLoop.Error);
+        else if (hasStarted && hasDied)
             group.RecordDeath(number, record, runTime);
         else if (hasStarted && !record.Deaths.IsEmpty && runTime >= record.DiedAfter)
             group.SetRecord(number, record with { Deaths = [], DiedAfter = default });
         group.Release(number);
-    }
-
-    /// <summary>Releases the work of a member that has to exit when the voters are away. That says nothing about its work.</summary>
-    public static void ExcuseExit(this GroupEditor group, Guid id)
-    {
-        if (!group.IsService || group.State.Members[id] is not { StartsOnce: true } member) return;
-
-        foreach (var number in member.Owned) group.Release(number);
     }
 
     /// <summary>Takes back the deaths of a process that reports again. It was only cut off or paused.</summary>
@@ -116,6 +108,14 @@ internal static class PartitionFailover
             group.SetRecord(number, record with { Deaths = record.Deaths.Remove(holder) });
             group.EndHold(number);
         }
+    }
+
+    /// <summary>Counts a failure that delays nothing. A series of them raises the alarm.</summary>
+    private static void RecordInterruption(this GroupEditor group, int number, string error)
+    {
+        var record = group.State.Records[number];
+        var count = group.Now - record.RunsFrom < HealthyRun ? (record.Failure?.Count ?? 0) + 1 : 1;
+        group.SetFailure(number, count, error, backoff: TimeSpan.Zero);
     }
 
     private static void RecordDeath(this GroupEditor group, int number, PartitionRecord record, TimeSpan runTime)

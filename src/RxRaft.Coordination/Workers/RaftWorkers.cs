@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Generic;
 using System.Diagnostics.Metrics;
 using System.Linq;
@@ -12,6 +13,7 @@ public sealed class RaftWorkers : IDisposable
 {
     private readonly Lock gate = new();
     private readonly System.Collections.Generic.HashSet<WorkerGroup> groups = [];
+    private readonly ConcurrentDictionary<string, string> otherProblems = new(StringComparer.Ordinal);
     private readonly WorkerServices services;
     private readonly RaftProcess process;
     private bool isStopped;
@@ -86,10 +88,24 @@ public sealed class RaftWorkers : IDisposable
             .Guard(failure => services.Logger.ObserverFailed(failure, nameof(ObserveJobHistory)));
     }
 
-    void IDisposable.Dispose() => Runner.Stop();
+    void IDisposable.Dispose()
+    {
+        if (!process.OutlastsHost) Runner.Stop();
+    }
 
     /// <inheritdoc cref="WorkerSchedule.FindProblems"/>
-    internal string[] FindProblems() => [.. Runner.State.FindProblems()];
+    internal string[] FindProblems() => [.. Runner.State.FindProblems(), .. otherProblems.Values.Order(StringComparer.Ordinal)];
+
+    /// <summary>Adds a problem of a group to the health check, or removes it with null.</summary>
+    internal void SetProblem(string group, string? problem)
+    {
+        if (problem is null) otherProblems.TryRemove(group, out _);
+        else otherProblems[group] = problem;
+    }
+
+    /// <summary>Lets the lease of a client outlast its host, with all that renews it. Only the end of the process then ends it.</summary>
+    internal void KeepLeaseUntilExit(RequestSender connections) =>
+        process.OutlastsHost = services.Leases.IgnoresDisposal = connections.IgnoresDisposal = true;
 
     /// <remarks>A group has the count 0 from its join on, or its first failure would be no increase. Jobs have other metrics.</remarks>
     internal IEnumerable<Measurement<long>> MeasureFailures() => Runner.State.Members.Values

@@ -10,8 +10,8 @@ public class WorkOptions
     /// <exception cref="ArgumentOutOfRangeException">The value is out of range.</exception>
     /// <remarks>
     /// Choose several times the longest round of the work. This is like the heartbeat timeout of Temporal's activities. Except in a job,
-    /// the timeout continues after the work has returned, so such work fails and starts again. For a singleton service that starts once,
-    /// the timeout stops the host.
+    /// the timeout continues after the work has returned, so such work fails and starts again. For a singleton service with
+    /// <see cref="OnLeaseLost.Exit"/>, the timeout stops the host.
     /// </remarks>
     public TimeSpan? ProgressTimeout { get; set => field = WorkContext.CheckTimeout(value, nameof(ProgressTimeout)); }
 
@@ -22,8 +22,9 @@ public class WorkOptions
     /// fails in all processes, the work runs nowhere, and that raises an alarm. So does work that it keeps moving. If no check has this
     /// name, <c>Join</c> or the start of the host throws an <see cref="InvalidOperationException"/>.
     /// <para>
-    /// The check must pass without the work, so do not name that of a message bus which the work starts. A singleton service that starts
-    /// once keeps running while its check fails, until a standby has been healthy for 40 s of that time. Then its host stops.
+    /// The check must pass without the work, so do not name that of a message bus which the work starts. A singleton service with
+    /// <see cref="OnLeaseLost.Exit"/> keeps running while its check fails, until a standby has been healthy for 40 s of that time.
+    /// Then its host stops.
     /// </para>
     /// </remarks>
     public string? HealthCheck { get; set; }

@@ -73,10 +73,8 @@ internal static partial class WorkerLog
     [LoggerMessage(214, LogLevel.Warning, "The start of {Service} has not returned for 30 s. Later singleton services wait for it")]
     public static partial void StartIsSlow(this ILogger logger, string service);
 
-    [LoggerMessage(212, LogLevel.Warning,
-        "Another program has singleton services under the name '{Name}', so only one of the two runs its services. This is {Program}; "
-        + "the other is {Other}. Unless a rollout is replacing one by the other, give each its own name in AddSingletonService")]
-    public static partial void NameIsShared(this ILogger logger, string name, string program, string other);
+    [LoggerMessage(212, LogLevel.Warning, "{Problem}")]
+    public static partial void ServicesRunNowhere(this ILogger logger, string problem);
 
     [LoggerMessage(70, LogLevel.Information, "This process has joined the group '{Group}' as {Member}")]
     private static partial void GroupJoined(this ILogger logger, string group, string member);

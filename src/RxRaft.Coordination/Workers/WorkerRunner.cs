@@ -43,9 +43,6 @@ internal sealed class WorkerRunner
 
     public WorkerSchedule State => runner.State;
 
-    /// <summary>Whether the application has disposed of its client or node. The end of the lease is no fault then.</summary>
-    public bool IsClientDisposed { get; private set; }
-
     /// <param name="healthCheck">See <see cref="WorkOptions.HealthCheck"/>.</param>
     /// <returns>Emits when the member has left. Fails if its node has halted.</returns>
     public IObservable<Unit> Join(string group, int partitions, GroupMember member, string? healthCheck = null, bool startsOnce = false)
@@ -100,8 +97,7 @@ internal sealed class WorkerRunner
     /// <summary>A node or client that was disposed only ends the members. One that has halted fails them.</summary>
     private IObservable<WorkerInput> End(Exception reason)
     {
-        if (reason is ObjectDisposedException { InnerException: null }) IsClientDisposed = true;
-        else failure ??= reason;
+        if (reason is not ObjectDisposedException { InnerException: null }) failure ??= reason;
         return Observable.Return(new WorkerInput.Ended());
     }
 

@@ -59,7 +59,4 @@ internal sealed record WorkerServices(
     }
 
     public Task TrackAsync(WorkId work, Func<Task> run) => Work.RunAsync(work with { LeaseLifetime = Leases.Lifetime }, run);
-
-    /// <inheritdoc cref="WorkTracker.Own"/>
-    public void TrackOwnership(WorkId work) => Work.Own(work with { LeaseLifetime = Leases.Lifetime });
 }

@@ -120,14 +120,9 @@ internal sealed class WorkerStateMachine(WorkerLimits limits)
         {
             if (table.State.Processes.GetValueOrDefault(lease.Holder) is not { } process || process.Lease != lease) continue;
 
-            // The death of a voter may have caused the election, but that of a client cannot.
-            var followsOutage = process.Node == 0 && before.Entries[lease].Term < table.Context.Term.Value;
-            foreach (var (group, id) in process.Members)
-            {
-                if (followsOutage) table.Edit(group).ExcuseExit(id);
-                table.Edit(group).Remove(id, hasDied: true);
-            }
-
+            // The death of a voter may have caused the outage, but that of a client cannot.
+            var followsOutage = process.Node == 0 && before.Entries[lease].FollowsOutage(table.Context.Term);
+            foreach (var (group, id) in process.Members) table.Edit(group).Remove(id, followsOutage ? Departure.Outage : Departure.Crash);
             table.State = table.State with { Processes = table.State.Processes.Remove(lease.Holder) };
         }
 
@@ -185,7 +180,7 @@ internal sealed class WorkerStateMachine(WorkerLimits limits)
         if (member is null && table.FindGroup(name) is not null) table.Edit(name).TakeBackDeaths(lease.Holder);
         if (report.HasLeft)
         {
-            if (member is not null) table.Edit(name).Remove(id, hasDied: false);
+            if (member is not null) table.Edit(name).Remove(id, Departure.Planned);
             return None;
         }
 

@@ -335,6 +335,9 @@ public sealed class Swarm
     /// <inheritdoc cref="CrashBackoffs.MayWait(string, string)"/>
     internal bool MayWaitAfterDeaths(string name, string instance = "") => site!.Work.CrashBackoffs.MayWait(name, instance);
 
+    /// <summary>The <see cref="Now"/> of each election so far.</summary>
+    internal IEnumerable<TimeSpan> Elections => site!.Elections.Select(election => election.At);
+
     internal void Attach(Site running) => site = running;
 
     private void ThrowIfStarted()

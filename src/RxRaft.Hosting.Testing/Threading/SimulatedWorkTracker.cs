@@ -16,8 +16,6 @@ internal sealed class SimulatedWorkTracker(VirtualProcess process) : WorkTracker
         if (name != Outboxes.Name) Expected.Add(name);
     }
 
-    public override void Own(WorkId work) => process.Observer?.OnOwned(new(process, work));
-
     public override Task RunAsync(WorkId? work, Func<Task> run)
     {
         var tracked = new TrackedWork(process, work == Outboxes ? null : work);

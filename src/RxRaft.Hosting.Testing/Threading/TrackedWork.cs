@@ -27,9 +27,6 @@ internal sealed class TrackedWork(VirtualProcess process, WorkId? id)
 /// <summary>Follows the work of all processes, and may interrupt it at its waits.</summary>
 internal interface IWorkObserver
 {
-    /// <inheritdoc cref="WorkTracker.Own"/>
-    void OnOwned(TrackedWork work);
-
     void OnStarted(TrackedWork work);
 
     /// <param name="failure">Null if it has returned.</param>

@@ -73,10 +73,6 @@ internal sealed class RaftHost(
     /// <summary>How long a planned hand-over waits for the outboxes, and for leader services.</summary>
     public TimeSpan DrainTimeout => options.Value.LeadershipTransferTimeout;
 
-    /// <summary>Whether the node outlasts the stop of the host, because this process still needs it to hold a lease.</summary>
-    /// <remarks>The container disposes of this object several times. The first disposal after a reset stops the node.</remarks>
-    public bool IsStopDeferred { get; set; }
-
     private RunningNode StartedNode => Running ?? throw new InvalidOperationException(
         "The Raft node has not started. It starts with its host, normally before StartAsync of all hosted services. Code that "
         + $"runs earlier, such as the constructor of a hosted service, can inject IRaftClient<...>, or IObservable<{nameof(RaftNode)}> or "
@@ -155,8 +151,6 @@ internal sealed class RaftHost(
     /// <param name="cancellationToken">Ends the wait, also that of a disposal that began before.</param>
     public async Task StoppedAsync(CancellationToken cancellationToken)
     {
-        if (IsStopDeferred) return;
-
         await StopOnceAsync(async running =>
         {
             // The margin is for the timer of that timeout, which may be a little ahead of the node's clock.
@@ -177,8 +171,6 @@ internal sealed class RaftHost(
     /// </summary>
     public async ValueTask DisposeAsync()
     {
-        if (IsStopDeferred && IsStopping) return;
-
         lock (startGate) isDisposed = true;
         if (Running is not null)            // otherwise the options may be invalid
         {

@@ -7,7 +7,7 @@ namespace RxRaft.Hosting;
 /// <summary>Checks how the classes that RxRaft runs are registered, before any service has started.</summary>
 internal static class ServiceRegistrations
 {
-    public static bool IsHosted(this ServiceDescriptor service, Type type) =>
+    private static bool IsHosted(this ServiceDescriptor service, Type type) =>
         service.ServiceType == typeof(IHostedService) && FindImplementation(service) == type;
 
     public static void RequireNotHosted(this IServiceCollection services, Type type)
@@ -50,5 +50,5 @@ internal static class ServiceRegistrations
 
     private static InvalidOperationException CreateHostedFailure(Type type) => new(
         $"{type.Name} should run in one process, but it is also a hosted service of every process: remove AddHostedService<{type.Name}>. "
-        + "If a library adds it, call AddSingletonService after that library, with CanRestart = false");
+        + "If a library adds it, register that library within AddSingletonServices, and nowhere else");
 }

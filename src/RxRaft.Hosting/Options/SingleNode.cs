@@ -24,9 +24,6 @@ internal sealed class SingleNode(IHostEnvironment? host = null) : IPostConfigure
         options.StopHostOnFailure = false;      // it would set the exit code of a test runner
     }
 
-    /// <summary>Returns whether this class has described the cluster.</summary>
-    public static bool IsLocal(RaftOptions options) => options.Peers.Count == 1 && options.Peers.ContainsValue(AnyLoopbackPort);
-
     public void PostConfigure(string? name, RaftOptions options)
     {
         if (options.SingleNodeReason is not null) return;       // the local voter of a client

@@ -1,4 +1,5 @@
 using System.Reactive.Concurrency;
+using System.Threading.Tasks;
 
 namespace RxRaft.Hosting;
 
@@ -33,8 +34,9 @@ internal interface IProcessEnvironment
     /// <summary>Like <see cref="SetFailureExitCode"/>, but it also replaces a 0 that <c>Main</c> returns.</summary>
     void EnforceFailureExitCode();
 
-    /// <summary>Whether the process is a test runner. A host must neither end it, nor set its exit code.</summary>
-    bool IsTestRunner { get; }
+    /// <summary>Runs an action when the process ends by itself, after those that were added earlier.</summary>
+    /// <param name="maxDelay">For how long the process waits for the task.</param>
+    void OnExit(Func<Task> action, TimeSpan maxDelay);
 
     /// <summary>Ends the process with the code 1, without any cleanup. Returns at once.</summary>
     /// <param name="log">Writes the message. It may block.</param>
@@ -60,7 +62,12 @@ internal sealed class SystemProcess : IProcessEnvironment
 
     public TimeSpan? ShutdownTimeout => null;
 
-    public bool IsTestRunner => ProcessExit.IsTestRunner;
+    public void OnExit(Func<Task> action, TimeSpan maxDelay) => AppDomain.CurrentDomain.ProcessExit += (_, _) =>
+    {
+        var start = Time.GetTimestamp();
+        var task = action();
+        Task.WaitAny([task], Durations.Max(TimeSpan.Zero, maxDelay - Time.GetElapsedTime(start)));
+    };
 
     public void Exit(string message, Action log, TimeSpan flushTime) => ProcessExit.Begin(message, log, flushTime);
 

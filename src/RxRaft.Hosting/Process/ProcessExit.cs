@@ -1,5 +1,4 @@
 using System.IO;
-using System.Linq;
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Threading;
@@ -15,15 +14,7 @@ internal static class ProcessExit
 {
     private const int FailureCode = 1;
 
-    private static readonly string[] TestAssemblies =
-    [
-        "Microsoft.TestPlatform.CrossPlatEngine", "Microsoft.Testing.Platform", "Microsoft.AspNetCore.TestHost", "ReSharperTestRunner",
-        "xunit.v3.runner.inproc.console", "nunit.engine.core",
-    ];
-
     private static bool hasBegun;
-
-    public static bool IsTestRunner => AppDomain.CurrentDomain.GetAssemblies().Any(one => TestAssemblies.Contains(one.GetName().Name));
 
     /// <inheritdoc cref="IProcessEnvironment.Exit"/>
     public static void Begin(string message, Action log, TimeSpan flushTime)

@@ -35,11 +35,16 @@ public sealed class RaftProcess : IDisposable
 
     internal WorkTracker Work => environment.Work;
 
+    /// <summary>Whether its schedulers continue until the process ends, because they keep a lease.</summary>
+    internal bool OutlastsHost { get; set; }
+
     /// <summary>Returns a new random id. In a simulation, the seed repeats it.</summary>
     public Guid CreateId() => environment.CreateId();
 
     void IDisposable.Dispose()
     {
+        if (OutlastsHost) return;
+
         if (leaseScheduler.IsValueCreated) (LeaseScheduler as IDisposable)?.Dispose();
         if (partScheduler.IsValueCreated) (PartScheduler as IDisposable)?.Dispose();
     }

@@ -11,9 +11,6 @@ internal class WorkTracker
     /// <summary>Announces work that is registered, and so should run in some process.</summary>
     public virtual void Expect(string name) { }
 
-    /// <summary>Announces that this process owns work which it will start only after a wait.</summary>
-    public virtual void Own(WorkId work) { }
-
     /// <summary>Calls work on this thread.</summary>
     /// <param name="work">Null for code that is not the application's.</param>
     public virtual Task RunAsync(WorkId? work, Func<Task> run) => run();
@@ -37,6 +34,9 @@ internal sealed record WorkId(string Name, string Instance = "")
 {
     /// <summary>For how long a silent process keeps it: zero if it moves with the leadership, and null if it never moves.</summary>
     public TimeSpan? LeaseLifetime { get; init; }
+
+    /// <summary>Whether its process exits at a lost lease. Such work has no crash-loop backoff.</summary>
+    public bool ExitsOnPurpose { get; init; }
 
     public static WorkId OfLeader(string name) => new($"leader:{name}") { LeaseLifetime = TimeSpan.Zero };
 

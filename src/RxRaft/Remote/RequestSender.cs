@@ -127,7 +127,10 @@ internal sealed class RequestSender(RaftClientOptions options, ClientVersion ver
         }
     }
 
-    public ValueTask DisposeAsync() => sharedPool is null ? pool.DisposeAsync() : default;
+    /// <summary>Whether the connections stay open until the process ends, because they keep a lease.</summary>
+    public bool IgnoresDisposal { get; set; }
+
+    public ValueTask DisposeAsync() => sharedPool is null && !IgnoresDisposal ? pool.DisposeAsync() : default;
 
     /// <summary>Says why requests do not complete at the moment.</summary>
     public string DescribeDelay()

@@ -50,7 +50,16 @@ public sealed class LeaseTests
 
         var resumed = heard.ExcludeStall(Seconds(20), now: Seconds(22));
 
-        Assert.Equal([new(Id, Version: 1, Remaining: Seconds(6))], resumed.FindSilent(Opened, Seconds(25)).Silent);
+        Assert.Equal([new(Id, Version: 1, Remaining: Seconds(6), FollowsStall: true)], resumed.FindSilent(Opened, Seconds(25)).Silent);
+    }
+
+    [Theory]
+    [InlineData(20, 22, true), InlineData(20, 26, false), InlineData(1, 22, false)]
+    public void Silence_follows_an_outage_only_right_after_a_long_stall(int stall, int lastRenewal, bool followsStall)
+    {
+        var resumed = Watch.ExcludeStall(Seconds(stall), now: Seconds(22)).Renew(Opened, Renewal, Seconds(lastRenewal)).Watch;
+
+        Assert.Equal(followsStall, Assert.Single(resumed.FindSilent(Opened, Seconds(31)).Silent).FollowsStall);
     }
 
     [Fact]

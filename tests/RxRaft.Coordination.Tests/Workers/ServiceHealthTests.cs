@@ -25,7 +25,8 @@ public sealed class ServiceHealthTests : IDisposable
     public void Service_leaves_a_replica_without_its_database(bool hasHealthCheck, int seconds)
     {
         Action<WorkOptions> configure = hasHealthCheck ? NameHealthCheck : work => work.ProgressTimeout = TimeSpan.FromSeconds(10);
-        foreach (var name in new[] { "a", "b" }) Add(name, raft => raft.AddSingletonService<Poller>("orders", Restartable(configure)));
+        foreach (var name in new[] { "a", "b" })
+            Add(name, raft => raft.AddSingletonService<Poller>(OnLeaseLost.Restart, "orders", configure));
         fleet.Advance(30);
 
         cutOff.Add("a");
@@ -56,7 +57,7 @@ public sealed class ServiceHealthTests : IDisposable
         cutOff.Add("a");
         Action<WorkOptions> configure = work => work.ProgressTimeout = TimeSpan.FromSeconds(2);
         void Register(RaftClusterBuilder raft) =>
-            raft.AddSingletonService<Poller>("x", Restartable(configure)).AddSingletonService<Poller>("y", work => work.CanRestart = true);
+            raft.AddSingletonService<Poller>(OnLeaseLost.Restart, "x", configure).AddSingletonService<Poller>(OnLeaseLost.Restart, "y");
         foreach (var name in new[] { "a", "b" }) Add(name, Register);
         fleet.Advance(20);
         cutOff.Clear();
@@ -195,9 +196,9 @@ public sealed class ServiceHealthTests : IDisposable
         var builder = Host.CreateEmptyApplicationBuilder(new());
         var raft = builder.Services.AddScoped<Poller>(_ => null!)
             .AddRaftClient(options => (options.Cluster, options.Addresses) = ("a", ["127.0.0.1:1"]))
-            .AddSingletonService<Poller>("orders", Restartable(NameHealthCheck));
+            .AddSingletonService<Poller>(OnLeaseLost.Restart, "orders", NameHealthCheck);
         Assert.Throws<ArgumentOutOfRangeException>(() =>
-            raft.AddSingletonService<Poller>("b", work => work.ProgressTimeout = TimeSpan.Zero));
+            raft.AddSingletonService<Poller>(OnLeaseLost.Restart, "b", work => work.ProgressTimeout = TimeSpan.Zero));
         using var host = builder.Build();
         var group = host.Services.GetRequiredService<RaftWorkers>()
             .Join("g", 1, configure: work => work.ProgressTimeout = TimeSpan.FromDays(1));
@@ -212,13 +213,7 @@ public sealed class ServiceHealthTests : IDisposable
     private static void NameHealthCheck(WorkOptions work) => work.HealthCheck = "database";
 
     private static void AddCheckedService(RaftClusterBuilder raft) =>
-        raft.AddSingletonService<Poller>("orders", Restartable(NameHealthCheck));
-
-    private static Action<SingletonOptions> Restartable(Action<WorkOptions> configure) => work =>
-    {
-        work.CanRestart = true;
-        configure(work);
-    };
+        raft.AddSingletonService<Poller>(OnLeaseLost.Restart, "orders", NameHealthCheck);
 
     private SimulatedClient Add(string name, Action<RaftClusterBuilder> register)
     {

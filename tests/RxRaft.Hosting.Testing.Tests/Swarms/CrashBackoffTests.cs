@@ -2,7 +2,7 @@ using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
+using RxRaft.Coordination;
 using RxRaft.Testing;
 using static RxRaft.Hosting.Swarms.CounterSwarm;
 
@@ -13,7 +13,7 @@ namespace RxRaft.Hosting.Swarms;
 public sealed class CrashBackoffTests
 {
     [Fact]
-    public void Owners_that_die_just_before_their_singleton_service_starts_count()
+    public void Rule_waits_for_the_backoff_of_a_service_that_kills_its_owners()
     {
         Deaths deaths = null!;
 
@@ -22,8 +22,8 @@ public sealed class CrashBackoffTests
             deaths = new();
             swarm.Without(Faults.Default)
                 .WithNodes(1, (_, services) => services.AddRaft(_ => { }).AddWorkers())
-                .WithClients(2, services => services.AddSingleton(deaths).AddSingleton<ILoggerProvider, Killer>()
-                    .AddRaftClient(_ => { }).AddSingletonService<Service>("work"))
+                .WithClients(2, services => services.AddSingleton(deaths)
+                    .AddRaftClient(_ => { }).AddSingletonService<Service>(OnLeaseLost.Restart, "work"))
                 .Eventually("the service runs", () => deaths.IsServiceRunning, within: 30 * Second);
         });
 
@@ -47,31 +47,14 @@ public sealed class CrashBackoffTests
         }
     }
 
-    /// <summary>Its first run ends its process while liveness is checked.</summary>
+    /// <summary>Its first run ends its process while liveness is checked, and the next ones at once.</summary>
     private sealed class Service(Deaths deaths, SwarmProcess process, TimeProvider time) : BackgroundService
     {
         protected override async Task ExecuteAsync(CancellationToken stoppingToken)
         {
-            deaths.IsServiceRunning = true;
-            if (deaths.Count == 0) await deaths.KillAsync(process, 65 * Second, time);
+            deaths.IsServiceRunning = deaths.Count is 0 or Deaths.Max;
+            if (deaths.Count < Deaths.Max) await deaths.KillAsync(process, deaths.Count == 0 ? 65 * Second : Second / 10, time);
             await Task.Delay(Timeout.InfiniteTimeSpan, time, stoppingToken);
         }
-    }
-
-    /// <summary>Kills the successors within the 250 ms for which they wait for the exit of their predecessors.</summary>
-    private sealed class Killer(Deaths deaths, SwarmProcess process, TimeProvider time) : ILoggerProvider, ILogger
-    {
-        public ILogger CreateLogger(string categoryName) => this;
-
-        public IDisposable? BeginScope<TState>(TState state) where TState : notnull => null;
-
-        public bool IsEnabled(LogLevel logLevel) => true;
-
-        public void Log<TState>(LogLevel level, EventId id, TState state, Exception? error, Func<TState, Exception?, string> format)
-        {
-            if (id.Name == "WorkStarted" && deaths.Count is > 0 and < Deaths.Max) _ = deaths.KillAsync(process, Second / 10, time);
-        }
-
-        public void Dispose() { }
     }
 }

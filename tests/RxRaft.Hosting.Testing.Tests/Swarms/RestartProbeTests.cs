@@ -2,6 +2,7 @@ using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using RxRaft.Coordination;
 using RxRaft.Testing;
 using static RxRaft.Hosting.Swarms.CounterSwarm;
 
@@ -20,7 +21,7 @@ public sealed class RestartProbeTests
     {
         var failure = Swarm.Evaluate(seed: 1, swarm => Configure(swarm, habit, canRestart: true)).Failures[0];
 
-        Assert.Equal("a service with CanRestart can restart", failure.Rule);
+        Assert.Equal("a service with OnLeaseLost.Restart can restart", failure.Rule);
         Assert.Contains(detail, failure.Detail, StringComparison.Ordinal);
     }
 
@@ -32,7 +33,7 @@ public sealed class RestartProbeTests
     private static void Configure(Swarm swarm, Habit habit, bool canRestart) => swarm
         .WithNodes(services => services.AddRaft(_ => { }).AddWorkers())
         .WithClients(2, services => services.AddSingleton(new Client(habit))
-            .AddRaftClient(_ => { }).AddSingletonService<Consumer>("orders", work => work.CanRestart = canRestart));
+            .AddRaftClient(_ => { }).AddSingletonService<Consumer>(canRestart ? OnLeaseLost.Restart : OnLeaseLost.Exit, "orders"));
 
     private sealed record Client(Habit Habit)
     {

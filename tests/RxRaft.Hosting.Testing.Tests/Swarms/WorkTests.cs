@@ -180,7 +180,7 @@ public sealed class WorkTests
     {
         using var timer = new PeriodicTimer(seconds * Second, work.Time);
         while (await timer.WaitForNextTickAsync(work.Stop)) await step(work);
-    }, raft => raft.AddSingletonService<Work>("poller", work => work.CanRestart = true));
+    }, raft => raft.AddSingletonService<Work>(OnLeaseLost.Restart, "poller"));
 
     private sealed class Work(Func<Work, Task> body, TimeProvider time, ILogger<Work> logger) : BackgroundService, IScheduledJob
     {

@@ -142,7 +142,7 @@ public sealed class LocalVoterTests
 
     private static void AddSingleton(IServiceCollection services, IConfiguration section) => services
         .AddSingleton(new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously))
-        .AddRaftClient(section).AddSingletonService<TokenReporter>("reporter");
+        .AddRaftClient(section).AddSingletonService<TokenReporter>(OnLeaseLost.Exit, "reporter");
 
     /// <returns>The fencing token of its run.</returns>
     private static async Task<long> RunSingleton(IHost host)

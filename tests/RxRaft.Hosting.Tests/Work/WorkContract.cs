@@ -49,7 +49,7 @@ public sealed class LeaderServiceTests : TaskContract
 public sealed class SingletonServiceTests : TaskContract
 {
     protected override void Register(RaftBuilder raft) =>
-        raft.AddSingletonService<Service>("s", work => (work.CanRestart, work.ProgressTimeout) = (true, ProgressTimeout))
+        raft.AddSingletonService<Service>(OnLeaseLost.Restart, "s", work => work.ProgressTimeout = ProgressTimeout)
             .Services.AddScoped(CreateService);
 
     protected override Task RunAsync(IServiceProvider services, CancellationToken end) => Task.CompletedTask;

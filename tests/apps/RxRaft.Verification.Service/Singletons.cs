@@ -29,14 +29,13 @@ internal static class Singletons
     private static void AddServices(RaftClusterBuilder cluster, IConfiguration configuration)
     {
         cluster.Services.AddSingleton<Recorder>().AddSingleton<Connection>().AddSingleton(Channel.CreateUnbounded<int>());
-        cluster.AddSingletonService<Subscriber>(Configure)
-            .AddSingletonService<Closer>(Configure)
-            .AddSingletonService<Consumer>(Configure)
-            .AddSingletonService<Producer>(Configure)
-            .AddSingletonService<Mailer>(Configure)
-            .AddSingletonService<Drainer>(Configure);       // it stops first, so the others must work until it has drained
-
-        void Configure(SingletonOptions work) => work.CanRestart = configuration.GetValue<bool?>("CanRestart");
+        var choice = configuration.GetValue(nameof(OnLeaseLost), OnLeaseLost.Exit);
+        cluster.AddSingletonService<Subscriber>(choice)
+            .AddSingletonService<Closer>(choice)
+            .AddSingletonService<Consumer>(choice)
+            .AddSingletonService<Producer>(choice)
+            .AddSingletonService<Mailer>(choice)
+            .AddSingletonService<Drainer>(choice);       // it stops first, so the others must work until it has drained
     }
 
     /// <summary>Blocks all that an ordinary exit needs. The request may get no answer.</summary>

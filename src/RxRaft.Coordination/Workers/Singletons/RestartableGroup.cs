@@ -14,6 +14,8 @@ internal sealed class RestartableGroup(IServiceProvider provider, string name) :
 
     public Task Execution => Task.CompletedTask;
 
+    protected override IEnumerable<string> ServiceNames => Registrations.Select(service => service.Subject);
+
     /// <remarks>They begin to stop with all workers. This wait keeps the hosted services that were added earlier running.</remarks>
     public async Task StopAsync(HostPhase phase, CancellationToken shutdownTimeout)
     {
@@ -31,7 +33,7 @@ internal sealed class RestartableGroup(IServiceProvider provider, string name) :
         // A callback of this service may block, and must not delay other work under the same lease.
         var lost = new CancellationTokenSource();
         using var link = context.Lease.Lost.Register(() => Workers.Services.Threads.Run(() => LostTokens.CancelAndIgnoreFailures(lost)));
-        await Process.Work.RunRestartableAsync(service.Type, RunInstanceAsync, stop).ContinueInline();
+        await Process.Work.RunRestartableAsync(service.Type!, RunInstanceAsync, stop).ContinueInline();
 
         Task RunInstanceAsync(Action<Task> onStarted, CancellationToken end) => Workers.Services.RunAsync(
             Id, service.Options, context, () => scopes.RunAsync<IServiceProvider>(scope =>

@@ -29,11 +29,15 @@ internal abstract class SingletonGroup(IServiceProvider services, string name)
 
     protected WorkId Id => new(Prefix + name);
 
+    /// <summary>The names of the classes of its services.</summary>
+    protected abstract IEnumerable<string> ServiceNames { get; }
+
     public IProxyTarget Add(SingletonRegistration added)
     {
-        if (Registrations.Find(one => one.CanRestart != added.CanRestart) is { } other)
-            throw new InvalidOperationException($"{other.Type.Name} and {added.Type.Name} run together under the name '{name}', but only "
-                + "one of them can restart: set CanRestart for both or for neither, or give one a name of its own");
+        if (Registrations.Find(one => one.OnLeaseLost != added.OnLeaseLost) is { } other)
+            throw new InvalidOperationException($"The singleton services named '{name}' run together, but differ in OnLeaseLost. "
+                + $"{other.Subject} has {other.OnLeaseLost}. {added.Subject} has {added.OnLeaseLost}. Make the same choice for both, or "
+                + "give one a name of its own");
 
         Registrations.Add(added);
         return CreateTarget(added);
@@ -44,29 +48,38 @@ internal abstract class SingletonGroup(IServiceProvider services, string name)
         var checks = Registrations.Select(one => one.Options.HealthCheck).OfType<string>().Distinct();
         var check = Workers.Services.HealthChecks.Combine([.. checks]);
         var application = services.GetRequiredService<IHostEnvironment>().ApplicationName;
-        var program = ProgramLabel.Create(application, Registrations.Select(one => one.Type));
+        var program = ProgramLabel.Create(application, ServiceNames);
         Process.Work.Expect(Id.Name);
         Lifetime.ApplicationStarted.Register(() =>
         {
             Workers.Services.Logger.StandsBy(name, check ?? "none");
             Member = Workers.Join(Id.Name, partitions: 1, program, Configure);
             foreach (var work in CreateWork()) Member.Add(work);
-            WarnOfOtherProgram(Member);
+            WatchActiveReplica(Member);
         });
 
-        void Configure(WorkOptions options) => (options.HealthCheck, options.StartsOnce) = (check, !Registrations[0].CanRestart);
+        void Configure(WorkOptions options) => (options.HealthCheck, options.StartsOnce) = (check, this is StartOnceGroup);
     }
 
     protected abstract IProxyTarget CreateTarget(SingletonRegistration added);
 
     protected abstract IEnumerable<PartitionWork> CreateWork();
 
-    /// <remarks>One look is enough: of two programs, the one that joins later sees the other.</remarks>
-    private void WarnOfOtherProgram(WorkerGroup own) => own.Members
-        .Where(members => members.Contains(own.Self))
-        .Take(1)
-        .SelectMany(members => members.Where(other => !ProgramLabel.IsSameProgram(own.Self.Value, other.Value)).Take(1))
-        .Subscribe(
-            other => Workers.Services.Logger.NameIsShared(name, own.Self.Value, other.Value.ReplaceLineEndings(" ")),
-            onError: _ => { });     // the member logs why it cannot join
+    /// <summary>Reports the services of this replica that run nowhere, because the active replica does not have them.</summary>
+    private void WatchActiveReplica(WorkerGroup own) => own.Owners
+        .Select(owners => owners is [var active] ? DescribeMissingServices(active.Owner.Value) : null)
+        .DistinctUntilChanged()
+        .Subscribe(Report, onError: _ => { });      // the member logs why it cannot join
+
+    private string? DescribeMissingServices(string active) =>
+        string.Join(", ", ServiceNames.Where(service => ProgramLabel.Lacks(active, service))) is { Length: > 0 } missing
+            ? $"These singleton services run nowhere: {missing}. The active replica for the name '{name}' has only "
+                + $"'{active.ReplaceLineEndings(" ")}'. Unless a rollout is replacing that replica, give them a name of their own"
+            : null;
+
+    private void Report(string? problem)
+    {
+        Workers.SetProblem(Id.Name, problem);
+        if (problem is not null) Workers.Services.Logger.ServicesRunNowhere(problem);
+    }
 }

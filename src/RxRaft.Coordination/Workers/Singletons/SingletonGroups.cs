@@ -11,10 +11,15 @@ namespace RxRaft.Coordination;
 internal sealed class SingletonGroups(IServiceProvider services, RaftWorkers workers, WorkerRegistration registration)
     : IHostedService, IAsyncDisposable, IDisposable
 {
-    private readonly List<SingletonRegistration> pending = [.. registration.Singletons];
-    private readonly SortedDictionary<string, SingletonGroup> groups = new(StringComparer.Ordinal);
+    /// <summary>Below <see cref="StartOnceGroup.ExitTime"/>. A handover that is not sent by then happens when the lease expires.</summary>
+    private static readonly TimeSpan MaxExitDelay = TimeSpan.FromMilliseconds(200);
 
-    /// <remarks>Its disposal hands the work over. All that this needs is resolved before, and so is disposed afterwards.</remarks>
+    private readonly IProcessEnvironment process = services.GetRequiredService<IProcessEnvironment>();
+    private readonly SortedDictionary<string, SingletonGroup> groups = new(StringComparer.Ordinal);
+    private readonly List<Type> types = [];
+    private bool isDisposed;
+
+    /// <remarks>In a test, its disposal hands the work over. What that needs is resolved before, and so is disposed afterwards.</remarks>
     public static SingletonGroups Create(IServiceProvider services)
     {
         var registration = services.GetRequiredService<WorkerRegistration>();
@@ -23,51 +28,64 @@ internal sealed class SingletonGroups(IServiceProvider services, RaftWorkers wor
     }
 
     /// <summary>Called for each service while the host constructs its hosted services. A test may have removed some.</summary>
-    public IProxyTarget Add(Type type)
+    public IProxyTarget Add(SingletonRegistration added)
     {
-        var added = pending.First(one => one.Type == type);
-        pending.Remove(added);
         Validate(added);
+        if (added.Type is { } type) types.Add(type);
 
         var name = added.Name ?? services.GetRequiredService<IHostEnvironment>().ApplicationName;
         if (WorkerStateMachine.FindProblem(SingletonGroup.Prefix + name, partitions: 1, value: "").Case is string problem)
             throw new InvalidOperationException($"Pass a name to AddSingletonService: that of the application does not fit. {problem}");
 
         if (!groups.TryGetValue(name, out var group))
-            group = groups[name] = added.CanRestart ? new RestartableGroup(services, name) : new StartOnceGroup(services, name);
+            group = groups[name] = added.OnLeaseLost == OnLeaseLost.Restart
+                ? new RestartableGroup(services, name)
+                : new StartOnceGroup(services, name);
         return group.Add(added);
     }
 
     /// <remarks>They join after all hosted services have started, because one of those may migrate the database, or fail.</remarks>
     public Task StartAsync(CancellationToken cancellationToken)
     {
-        foreach (var added in registration.Singletons.Except(pending)) services.RequireNotHosted(added.Type);
+        foreach (var type in types) services.RequireNotHosted(type);
         foreach (var group in groups.Values) group.JoinAfterStart();
         return Task.CompletedTask;
     }
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
+    /// <remarks>
+    /// What the container disposes of after this object may still do the work, such as the connection to a broker. So the work is handed
+    /// over in the last moment of the process. Handlers of that event run in their order, which is why this one is added so late.
+    /// </remarks>
     public async ValueTask DisposeAsync()
     {
-        await Task.WhenAll(groups.Values.OfType<StartOnceGroup>().Select(group => group.ReleaseAsync())).ConfigureAwait(false);
-        workers.Services.Host?.IsStopDeferred = false;
+        if (Interlocked.Exchange(ref isDisposed, true)) return;
+
+        var all = groups.Values.OfType<StartOnceGroup>().ToList();
+        all.ForEach(group => group.Close());
+        var ending = all.FindAll(group => group.EndsWithProcess);
+        if (ending is not []) process.OnExit(() => ReleaseAsync(ending), MaxExitDelay);
+        await ReleaseAsync(all.Except(ending)).ConfigureAwait(false);
     }
 
     public void Dispose() => _ = DisposeAsync().AsTask();
 
+    private static Task ReleaseAsync(IEnumerable<StartOnceGroup> ended) => Task.WhenAll(ended.Select(group => group.ReleaseAsync()));
+
     private void Validate(SingletonRegistration added)
     {
-        if (added.Options.CanRestart is null && workers.Services.Host is not null)
-            throw new InvalidOperationException($"{added.Type.Name} is a singleton service in a process with a node, so choose what a lost "
-                + "lease does. Pass work => work.CanRestart = true if the service can be stopped and created again in one process. With "
-                + "false, the process exits, and the cluster lacks its vote until it is back");
+        if (added.OnLeaseLost == OnLeaseLost.Exit && workers.Services.Host is not null)
+            throw new InvalidOperationException($"{added.Subject} has OnLeaseLost.Exit in a process with a node, whose exit would cost the "
+                + "cluster a vote. Move the service to a program with AddRaftClient. Or pass OnLeaseLost.Restart, if it can be stopped and "
+                + "created again in one process");
+        if (added.Type is not { } type) return;
 
         var collection = registration.Builder.Services;
-        collection.RequireNotHosted(added.Type);
-        if (!added.CanRestart) return;
+        collection.RequireNotHosted(type);
+        if (added.OnLeaseLost == OnLeaseLost.Exit) return;
 
-        collection.RequireNewInstances(added.Type);
-        collection.RequireDependencies(added.Type, services);
+        collection.RequireNewInstances(type);
+        collection.RequireDependencies(type, services);
     }
 }

@@ -5,10 +5,8 @@ using Microsoft.Extensions.Hosting;
 namespace RxRaft.Coordination;
 
 /// <summary>Takes the place of a singleton service among the hosted services. So the host constructs, watches and stops it.</summary>
-internal sealed class SingletonProxy<T>(SingletonGroups groups) : BackgroundService, IHostedLifecycleService, IAsyncDisposable
+internal sealed class SingletonProxy(IProxyTarget service) : BackgroundService, IHostedLifecycleService, IAsyncDisposable
 {
-    private readonly IProxyTarget service = groups.Add(typeof(T));
-
     public override Task? ExecuteTask => service.Execution;
 
     public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;

@@ -12,8 +12,8 @@ namespace RxRaft.Coordination;
 
 /// <summary>Singleton services that start once in a process. Only the end of that process is known to end their work.</summary>
 /// <remarks>
-/// So their ownership lasts as long as the host. If the work has to move, the host stops. If the lease is lost, there is no time for that,
-/// and the process exits. Thread-safe.
+/// So their ownership lasts as long as the process. If the work has to move, the host stops. If the lease is lost, there is no time for
+/// that, and the process exits. Thread-safe.
 /// </remarks>
 [System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1001", Justification = "The services may use their tokens for ever")]
 internal sealed class StartOnceGroup(IServiceProvider provider, string name) : SingletonGroup(provider, name)
@@ -21,8 +21,8 @@ internal sealed class StartOnceGroup(IServiceProvider provider, string name) : S
     private const string LeaseLoss =
         "it has lost its lease. The voters were out of reach, the process was paused, or the lease was revoked";
 
-    /// <summary>A successor waits for this long. Its predecessor needs a moment from the disposal of its host to its exit.</summary>
-    private static readonly TimeSpan ExitTime = TimeSpan.FromMilliseconds(250);
+    /// <summary>A successor waits for this long. Its predecessor needs a moment from the handover to its exit.</summary>
+    public static readonly TimeSpan ExitTime = TimeSpan.FromMilliseconds(250);
 
     /// <summary>A host gets this long beyond its shutdown timeout. Then its process exits, so that the work continues elsewhere.</summary>
     private static readonly TimeSpan DisposalTime = TimeSpan.FromSeconds(30);
@@ -39,10 +39,11 @@ internal sealed class StartOnceGroup(IServiceProvider provider, string name) : S
     private readonly CancellationTokenSource leaseLost = new(), startAborted = new();
     private readonly CompositeDisposable progressTimeouts = [];
     private readonly TimeSpan shutdownTimeout = provider.GetShutdownTimeout();
-    private readonly bool isTestRunner = provider.GetRequiredService<IProcessEnvironment>().IsTestRunner;
+    private readonly RequestSender connections = provider.GetRequiredService<WorkerRegistration>().Builder.GetSender!(provider);
+    private readonly bool isTest = provider.GetService<TestProcessMarker>() is not null;
 
     /// <summary>No other process can take over then. A lost lease, as at a breakpoint, means nothing.</summary>
-    private readonly bool hasLocalCluster = provider.GetRequiredService<WorkerRegistration>().Builder.HasLocalCluster(provider);
+    private readonly bool hasLocalVoter = provider.GetRequiredService<WorkerRegistration>().Builder.HasLocalVoter(provider);
 
     /// <summary>Null in a standby.</summary>
     private volatile WorkContext? run;
@@ -60,6 +61,13 @@ internal sealed class StartOnceGroup(IServiceProvider provider, string name) : S
 
     public bool StopsAtException { get; } = provider.GetRequiredService<IOptions<HostOptions>>().Value
         .BackgroundServiceExceptionBehavior == BackgroundServiceExceptionBehavior.StopHost;
+
+    /// <summary>Whether the services have started here, and their successors must wait for the end of this process.</summary>
+    public bool EndsWithProcess => run is not null && MayExit;
+
+    protected override IEnumerable<string> ServiceNames => services.Select(service => service.Name);
+
+    private bool MayExit => !isTest && !hasLocalVoter;
 
     private bool HasReturned => startEnded.Task.IsCompleted && services.TrueForAll(service => service.ExecuteTask.IsCompleted);
 
@@ -89,15 +97,15 @@ internal sealed class StartOnceGroup(IServiceProvider provider, string name) : S
         return startEnded.Task;
     }
 
-    /// <summary>Lets a successor start. While a service still runs, that must wait for the end of this process and of its lease.</summary>
+    /// <summary>Lets a successor start. In a test, that also waits until the services have returned.</summary>
     public Task ReleaseAsync()
     {
         _ = Close();
-        if (run is null || hasLocalCluster) return Task.CompletedTask;
+        if (run is null || hasLocalVoter) return Task.CompletedTask;
 
         var left = Member!.DisposeAsync().AsTask();
         released.TrySetResult();
-        return HasReturned ? left : Task.CompletedTask;
+        return MayExit || HasReturned ? left : Task.CompletedTask;
     }
 
     protected override IProxyTarget CreateTarget(SingletonRegistration added)
@@ -111,18 +119,15 @@ internal sealed class StartOnceGroup(IServiceProvider provider, string name) : S
 
     private async Task RunAsync(WorkContext context, CancellationToken stop)
     {
-        if (!hasLocalCluster)
-        {
-            Workers.Services.TrackOwnership(Id);
-            await Task.Delay(ExitTime, Process.Time, stop).ConfigureAwait(false);
-        }
-
+        if (!hasLocalVoter) await Task.Delay(ExitTime, Process.Time, stop).ConfigureAwait(false);
         if (!context.Lease.IsHeld()) return;
 
         var isFirst = TryActivate(context);
-        if (isFirst && hasLocalCluster) _ = StartAsync();
-        if (isFirst && !hasLocalCluster) await Workers.Services.TrackAsync(Id, () => OwnAsync(context, stop)).ContinueInline();
-        else await Task.Delay(Timeout.InfiniteTimeSpan, Process.Time, stop).ConfigureAwait(false);
+        if (isFirst && hasLocalVoter) _ = StartAsync();
+        if (isFirst && !hasLocalVoter)
+            await Workers.Services.TrackAsync(Id with { ExitsOnPurpose = true }, () => OwnAsync(context, stop)).ContinueInline();
+        else
+            await Task.Delay(Timeout.InfiniteTimeSpan, Process.Time, stop).ConfigureAwait(false);
     }
 
     private bool TryActivate(WorkContext context)
@@ -130,10 +135,10 @@ internal sealed class StartOnceGroup(IServiceProvider provider, string name) : S
         lock (gate)
         {
             if (isClosed || run is not null || Lifetime.ApplicationStopping.IsCancellationRequested) return false;
-            if (!hasLocalCluster && !Workers.TryKeepThroughShutdown(Member!)) return false;
+            if (!hasLocalVoter && !Workers.TryKeepThroughShutdown(Member!)) return false;
 
             run = context;
-            if (!hasLocalCluster) Workers.Services.Host?.IsStopDeferred = true;
+            if (MayExit) Workers.KeepLeaseUntilExit(connections);
             return true;
         }
     }
@@ -154,11 +159,13 @@ internal sealed class StartOnceGroup(IServiceProvider provider, string name) : S
         using var stopping = Lifetime.ApplicationStopping.Register(() => _ = LimitShutdownAsync(() => released.Task.IsCompleted));
 
         // A test often stops a host, and disposes of it only at its end.
-        using var stopped = isTestRunner ? Lifetime.ApplicationStopped.Register(() => _ = ReleaseAsync()) : default;
+        using var stopped = isTest ? Lifetime.ApplicationStopped.Register(() => _ = ReleaseAsync()) : default;
         using var timeouts = progressTimeouts;
 
         await StartAsync().ContinueInline();
         await released.Task.ContinueInline();
+        if (MayExit) return;        // the process is ending, and with it all that still runs
+
         await Task.WhenAll(services.Select(service => service.ExecuteTask)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
@@ -183,7 +190,7 @@ internal sealed class StartOnceGroup(IServiceProvider provider, string name) : S
     private async Task StartAsync(StartOnceService service, HostPhase phase, CancellationToken interruption)
     {
         var workers = Workers.Services;
-        if (phase == HostPhase.Start && !hasLocalCluster)
+        if (phase == HostPhase.Start && !hasLocalVoter)
             progressTimeouts.Add(service.Context.RequireProgress(service.ProgressTimeout, workers.Scheduler));
 
         using var timer = workers.Scheduler.Schedule(SlowStart, () => workers.Threads.Run(() => workers.Logger.StartIsSlow(service.Name)));
@@ -194,7 +201,7 @@ internal sealed class StartOnceGroup(IServiceProvider provider, string name) : S
     private void OnLeaseLost()
     {
         var isFirst = TryClose();
-        if (!isTestRunner && !released.Task.IsCompleted && !Workers.Runner.IsClientDisposed) Exit(LeaseLoss);
+        if (MayExit && !released.Task.IsCompleted) Exit(LeaseLoss);
         else if (isFirst) StopHost("this process has lost its lease");
         CancelElsewhere(leaseLost);
         Workers.Runner.Stop();      // a new lease would start other work, and keep the successor waiting
@@ -202,11 +209,13 @@ internal sealed class StartOnceGroup(IServiceProvider provider, string name) : S
 
     private async Task LimitShutdownAsync(Func<bool> hasEnded)
     {
-        if (isTestRunner || hasLocalCluster || shutdownTimeout == Timeout.InfiniteTimeSpan) return;
+        if (!MayExit || shutdownTimeout == Timeout.InfiniteTimeSpan) return;
 
         var limit = shutdownTimeout + DisposalTime;
         await Task.Delay(limit, Process.Time).ConfigureAwait(false);
-        if (!hasEnded()) Exit($"its host has not ended within {limit}. Find what blocks the shutdown, or raise ShutdownTimeout");
+        if (!hasEnded())
+            Exit($"it has not ended within {limit} after its host began to stop. Find what blocks the shutdown or keeps the process alive, "
+                + "or raise ShutdownTimeout. In a test, call PreventProcessExit");
     }
 
     private void Exit(string reason)
@@ -221,7 +230,8 @@ internal sealed class StartOnceGroup(IServiceProvider provider, string name) : S
     /// <param name="failure">One that the run has not logged.</param>
     private void StopHost(string reason, Exception? failure = null)
     {
-        if (!isTestRunner) Process.EnforceFailureExitCode();
+        if (MayExit) Process.EnforceFailureExitCode();
+        else if (!isTest) Process.SetFailureExitCode();
         _ = LimitShutdownAsync(hasEnded: () => false);      // no supervisor has asked for this stop, so none would enforce it
         Workers.Services.Threads.Run(() =>
         {

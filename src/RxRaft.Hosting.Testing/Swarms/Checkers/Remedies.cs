@@ -35,7 +35,7 @@ internal sealed class Remedies(SwarmRun run)
         run.Site.EndAll(incident => incident.Fault.Alarms.Contains(alarm));
         switch (alarm.Name)
         {
-            case nameof(AlarmKind.StateMachineStalled) or nameof(AlarmKind.LeaderWorkStuck):
+            case nameof(AlarmKind.StateMachineStalled) or nameof(AlarmKind.LeaderWorkStuck) or nameof(AlarmKind.TimerHangs):
                 run.Operator.Restart(node);
                 break;
             case nameof(AlarmKind.SnapshotDamaged) or nameof(AlarmKind.NoLeaderWork):

@@ -117,8 +117,12 @@ public static class Faults
         Alarms = OutOfSpace,
     };
 
-    /// <summary>All nodes run out of disk space together, as they do with equal disks.</summary>
-    public static Fault AllDisksFull { get; } = new("all disks full", MachineFaults.FillAllDisks);
+    /// <summary>The free space of all nodes falls below their reserve within seconds, one after another, as with equal disks.</summary>
+    public static Fault AllDisksLow { get; } = new("all disks low", incident => MachineFaults.FillAllDisks(incident, DiskSpace.Low));
+
+    /// <summary>The disks of all nodes become full within seconds, one after another.</summary>
+    public static Fault AllDisksFull { get; } =
+        new("all disks full", incident => MachineFaults.FillAllDisks(incident, DiskSpace.Exhausted));
 
     /// <summary>Each write of a node takes from 0.1 to 25 s.</summary>
     public static Fault SlowDisk { get; } = new("slow disk", MachineFaults.SlowDownDisk)
@@ -257,7 +261,7 @@ public static class Faults
         Crash, Kill, Stop, CrashWithinStep, Outage, Pause, Suspend, Isolation, Partition, OneWayCut, LossyNetwork, SlowHandshakes,
         SlowDisk, WrongClock, LeadershipTransfer, Snapshots, RollingRestart, FullRestart, MemberChange, LostDisk,
         CrashLoop, LowDisk, FullDisk, StalledApply, DamagedSnapshot, ReusedAddress,
-        FlappingNetwork, AllDisksFull, FailedTransfer, DamagedLog, TargetedAtRaft, Hiccup,
+        FlappingNetwork, AllDisksLow, AllDisksFull, FailedTransfer, DamagedLog, TargetedAtRaft, Hiccup,
     ];
 
     /// <summary>All faults for hosts except <see cref="RollbackWithoutLimit"/>, which is a mistake with most releases.</summary>

@@ -196,10 +196,25 @@ internal static class MachineFaults
         });
     }
 
-    public static void FillDisk(Incident incident, DiskSpace space) => Fill(incident, [incident.Process], space);
+    public static void FillDisk(Incident incident, DiskSpace space)
+    {
+        Maintain(incident, () => Fill(incident, incident.Process, space));
+        incident.OnEnd(() => incident.Process.Storage.Space.OnNext(DiskSpace.Sufficient));
+    }
 
-    public static void FillAllDisks(Incident incident) =>
-        Fill(incident, incident.Fleet.Members, incident.Choose(DiskSpace.Low, DiskSpace.Exhausted));
+    public static void FillAllDisks(Incident incident, DiskSpace space) => AffectInTurn(
+        incident, node => Fill(incident, node, space), repair: node => node.Storage.Space.OnNext(DiskSpace.Sufficient));
+
+    /// <summary>Applies a fault to one more member every 0 to 1.5 s, in a random order, and again at each tick.</summary>
+    public static void AffectInTurn(Incident incident, Action<SwarmProcess> apply, Action<SwarmProcess> repair)
+    {
+        var nodes = incident.Fleet.Members.OrderBy(_ => incident.Random.NextUInt64()).ToList();
+        var gap = TimeSpan.FromSeconds(incident.Random.NextBetween(0, 1.5));
+        var affected = nodes.Where((_, position) => incident.Cluster.Now >= incident.StartedAt + position * gap);
+        incident.Detail = $"{string.Join(", ", nodes)}, {RunTrace.Format(gap)} apart";
+        Maintain(incident, () => affected.ToList().ForEach(apply));
+        incident.OnEnd(() => affected.ToList().ForEach(repair));
+    }
 
     public static void SlowDownDisk(Incident incident)
     {
@@ -259,12 +274,10 @@ internal static class MachineFaults
         _ => null,
     };
 
-    private static void Fill(Incident incident, List<SwarmProcess> nodes, DiskSpace space)
+    private static void Fill(Incident incident, SwarmProcess node, DiskSpace space)
     {
-        var disks = nodes.ConvertAll(node => node.Storage.Space);
         incident.MustBeReported = true;
-        Maintain(incident, () => disks.FindAll(disk => disk.Value < space).ForEach(disk => disk.OnNext(space)));
-        incident.OnEnd(() => disks.ForEach(disk => disk.OnNext(DiskSpace.Sufficient)));
+        if (node.Storage.Space.Value < space) node.Storage.Space.OnNext(space);
     }
 
     private static SwarmProcess KeepDown(Incident incident, SwarmProcess process)

@@ -17,7 +17,8 @@ internal sealed record PlannedFault(Fault Fault, TimeSpan At, TimeSpan? Duration
     [
         (Faults.TargetedAtRaft, FaultPhase.First, 0.5, null),
         (Faults.RevokedLease, FaultPhase.Last, 0.1, null),
-        (Faults.AllDisksFull, FaultPhase.Last, 0.15, 16),
+        (Faults.AllDisksLow, FaultPhase.Last, 0.15, 20),
+        (Faults.AllDisksFull, FaultPhase.Last, 0.08, 16),
         (Faults.FailedTransfer, FaultPhase.Last, 0.15, null),
         (Faults.Hiccup, FaultPhase.Last, 0.4, 2),
         (Faults.SlowDisk, FaultPhase.AfterCheck, 0.08, 18),

@@ -31,9 +31,9 @@ internal sealed class CrashBackoffs(Site site)
     /// <summary>Returns the time from which a limit counts that may depend on any work: its start, or the end of a later wait.</summary>
     public TimeSpan Postpone(TimeSpan start) => Durations.Min(Durations.Max(start, lastWait), start + MaxSpacing);
 
-    public void OnOwned(TrackedWork work)
+    public void OnStarted(TrackedWork work)
     {
-        if (work.IsHeldByProcess || !(work.Id!.LeaseLifetime > TimeSpan.Zero)) return;
+        if (work.IsHeldByProcess || !(work.Id!.LeaseLifetime > TimeSpan.Zero) || work.Id.ExitsOnPurpose) return;
 
         var id = work.Id with { LeaseLifetime = null };
         var streak = owners[id] = owners.GetValueOrDefault(id) ?? [];

@@ -1,12 +1,12 @@
 namespace RxRaft.Testing;
 
-/// <summary>Restarts each service with <c>CanRestart</c> twice in its first owner. Random faults would seldom do that.</summary>
+/// <summary>Restarts each service with <c>OnLeaseLost.Restart</c> twice in its first owner. Random faults would seldom do that.</summary>
 /// <remarks>
 /// Only the second instance is checked for what it leaves running. The first may have started a shared client with timers of its own.
 /// </remarks>
 internal sealed class RestartProbe(Site site)
 {
-    private const string Rule = "a service with CanRestart can restart", Advice = "close nothing that it has injected";
+    private const string Rule = "a service with OnLeaseLost.Restart can restart", Advice = "close nothing that it has injected";
 
     private static readonly TimeSpan RunTime = TimeSpan.FromSeconds(2);
 
@@ -85,7 +85,7 @@ internal sealed class RestartProbe(Site site)
             Schedule(TimeSpan.FromMilliseconds(1), () => instance.HasReturnedAtOnce = execution.IsCompletedSuccessfully);
             Schedule(RunTime, () =>
             {
-                site.Trace.AddDetail($"{process.Name} restarts {instance.Work.Id}, to try CanRestart");
+                site.Trace.AddDetail($"{process.Name} restarts {instance.Work.Id}, to try OnLeaseLost.Restart");
                 instance.WasRunning = !execution.IsCompleted;
                 end.Cancel();
             });
@@ -96,7 +96,7 @@ internal sealed class RestartProbe(Site site)
     }
 
     private void Fail(Type service, string problem) =>
-        site.Trace.Fail(RuleKind.Safety, Rule, $"{service.Name} {problem}, or remove CanRestart");
+        site.Trace.Fail(RuleKind.Safety, Rule, $"{service.Name} {problem}, or choose OnLeaseLost.Exit");
 
     private sealed class Instance
     {

@@ -32,13 +32,11 @@ internal sealed class WorkLog(Site site) : IWorkObserver
 
     public WorkActivity? Find(string name) => activities.GetValueOrDefault(name);
 
-    public void OnOwned(TrackedWork work) => CrashBackoffs.OnOwned(work);
-
     public void OnStarted(TrackedWork work)
     {
         running.RemoveAll(old => old.Process.HasEnded);
         running.Add(work);
-        OnOwned(work);
+        CrashBackoffs.OnStarted(work);
         activities.TryAdd(work.Id!.Name, new(work.Id));
         activities[work.Id.Name].OnStarted(Now);
     }

@@ -51,6 +51,24 @@ public sealed class DeadlyWorkTests
         Assert.Single(fleet.Running);
     }
 
+    [Theory, InlineData(1), InlineData(3)]
+    public void Owners_that_end_while_the_voters_are_paused_are_no_crash_loop(int voters)
+    {
+        using var fleet = new WorkerFleet(nodes: voters);
+        var owner = fleet.Add("first", partitions: 1);
+        for (var outage = 0; outage < 6; outage++)
+        {
+            var next = fleet.Add($"next{outage}", partitions: 1);
+            foreach (var node in fleet.Cluster.Nodes) fleet.Cluster.Pause(node, TimeSpan.FromSeconds(12));
+            fleet.Advance(7);
+            fleet.Kill(owner);
+            fleet.Advance(5 + 15);
+            owner = next;
+
+            Assert.Equal($"next{outage}1", fleet.Shares);
+        }
+    }
+
     [Fact]
     public void Owners_that_die_minutes_apart_cause_neither_a_delay_nor_an_alarm()
     {
@@ -122,7 +140,7 @@ public sealed class DeadlyWorkTests
         {
             var raft = services.AddTransient(own => new Work(this, node, own, kind == "service")).AddRaft(_ => { }).AddWorkers();
             if (kind == "job") raft.AddJob<Work>("report", "* * * * *");
-            else if (kind == "service") raft.AddSingletonService<Work>("report", work => work.CanRestart = true);
+            else if (kind == "service") raft.AddSingletonService<Work>(OnLeaseLost.Restart, "report");
             else services.AddSingleton<IHostedService>(own => own.GetRequiredService<Work>());
         }),
         new TestScheduler()).Start();

@@ -147,6 +147,22 @@ public sealed class JobAttemptTests : JobScenario
     }
 
     [Fact]
+    public void End_of_its_process_in_an_outage_of_the_voters_uses_up_no_attempt()
+    {
+        Work = (_, time, stop) => Task.Delay(TimeSpan.FromSeconds(40), time, stop);
+        Configure = job => job.MaxAttempts = 1;
+        AddReplicas("a", "b");
+        Skip(hours: 3, seconds: 3);
+
+        var owner = Owner;
+        Cluster.Schedule(TimeSpan.FromSeconds(7), () => Cluster.Kill(owner));       // as the exit of a singleton service does
+        Fleet.InterruptCluster(seconds: 30);
+        Fleet.Advance(70);
+
+        Assert.Equal(("1.3#1, 1.3#2", "1 completed"), (Runs, History));
+    }
+
+    [Fact]
     public void Death_of_its_process_uses_up_an_attempt()
     {
         Configure = job => job.MaxAttempts = 1;

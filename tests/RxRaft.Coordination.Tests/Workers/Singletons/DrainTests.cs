@@ -33,7 +33,7 @@ public sealed class DrainTests
         Assert.Equal(["start", expected, "start"], events);
 
         void Register(IServiceCollection services) =>
-            services.AddSingleton(events).AddRaftClient(_ => { }).AddSingletonService<Consumer>(work => work.CanRestart = true);
+            services.AddSingleton(events).AddRaftClient(_ => { }).AddSingletonService<Consumer>(OnLeaseLost.Restart);
     }
 
     [Theory, InlineData(false, "drained"), InlineData(true, "cancelled")]
@@ -49,19 +49,6 @@ public sealed class DrainTests
         cluster.RunFor(TimeSpan.FromSeconds(25));
 
         Assert.Equal(["start", expected, "start"], events);
-    }
-
-    [Fact]
-    public void Voter_keeps_its_node_until_it_has_handed_over_a_service_that_starts_once()
-    {
-        NodeId owner = default;
-        using var cluster = StartVoters((node, raft) => raft.AddSingletonService<Consumer>(work => work.CanRestart = false).Services
-            .AddScoped(own => new Consumer(events, own.GetRequiredService<TimeProvider>()) { OnStart = () => owner = node }));
-
-        cluster.Stop(owner);
-        cluster.RunFor(TimeSpan.FromSeconds(22));
-
-        Assert.Equal(["start", "drained", "start"], events);
     }
 
     [Fact]
@@ -81,7 +68,7 @@ public sealed class DrainTests
         Assert.Equal(["start", "drained", "start"], events);
 
         void Register(IServiceCollection services) =>
-            services.AddSingleton(events).AddRaftClient(_ => { }, new Counter()).AddSingletonService<Consumer>();
+            services.AddSingleton(events).AddRaftClient(_ => { }, new Counter()).AddSingletonService<Consumer>(OnLeaseLost.Exit);
     }
 
     private SimulatedCluster StartVoters(Action<NodeId, RaftBuilder> register)

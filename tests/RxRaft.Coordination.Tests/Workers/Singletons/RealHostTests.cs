@@ -14,11 +14,11 @@ public sealed class RealHostTests
 
     private readonly TaskCompletionSource<CancellationToken> started = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    [Theory, InlineData(false), InlineData(true)]
-    public async Task Lost_lease_means_nothing_with_a_local_voter(bool hasNode)
+    [Fact]
+    public async Task Lost_lease_means_nothing_with_a_local_voter()
     {
-        using var host = Build("Development", services => (hasNode ? services.AddRaft(_ => { }) : services.AddRaftClient(_ => { }))
-            .AddSingletonService<Service>("s", work => work.CanRestart = false));
+        using var host = Build("Development", services =>
+            services.AddRaftClient(_ => { }).AddSingletonService<Service>(OnLeaseLost.Exit, "s"));
         var stoppingToken = await StartAsync(host);
         var tokens = host.Services.GetRequiredService<RaftWorkers>().ObserveOwners("service:s").SelectMany(owners => owners);
         var first = await tokens.FirstAsync();
@@ -32,12 +32,12 @@ public sealed class RealHostTests
     }
 
     [Fact]
-    public async Task Lost_lease_stops_only_the_host_in_a_test_runner()
+    public async Task Lost_lease_stops_only_the_host_after_a_test_helper()
     {
         using var voter = Build("Development", services => services.AddRaft(_ => { }).AddWorkers());
         await voter.StartAsync();
         using var host = Build("Testing", services =>
-            services.AddRaftClient(_ => { }).AddSingletonService<Service>().Services.ConnectRaftClientsTo(voter.Services));
+            services.AddRaftClient(_ => { }).AddSingletonService<Service>(OnLeaseLost.Exit).Services.ConnectRaftClientsTo(voter.Services));
         var stoppingToken = await StartAsync(host);
 
         LoseLease(host);
@@ -50,22 +50,47 @@ public sealed class RealHostTests
     public void Host_without_its_hosted_services_needs_no_cluster()
     {
         using var host = Build("Testing", services =>
-            services.AddRaftClient(_ => { }).AddSingletonService<Service>().Services.RemoveAll<IHostedService>());
+            services.AddRaftClient(_ => { }).AddSingletonService<Service>(OnLeaseLost.Exit).Services.RemoveAll<IHostedService>());
 
         Assert.Null(Record.Exception(host.Start));
     }
 
     [Fact]
-    public void Voter_must_choose() =>
-        AssertRefused("Pass work => work.CanRestart = true", services => services.AddRaft(_ => { }).AddSingletonService<Service>());
+    public void Voter_refuses_the_exit() => AssertRefused("Move the service to a program with AddRaftClient", services =>
+        services.AddRaft(_ => { }).AddSingletonService<Service>(OnLeaseLost.Exit));
+
+    [Fact]
+    public void Choice_has_no_default() =>
+        Assert.Throws<ArgumentException>(() => new ServiceCollection().AddRaftClient(_ => { }).AddSingletonService<Service>(default));
 
     [Fact]
     public void Services_with_one_name_must_make_the_same_choice() => AssertRefused("give one a name of its own", services =>
-        services.AddRaftClient(_ => { }).AddSingletonService<Service>().AddSingletonService<Hasty>(work => work.CanRestart = true));
+        services.AddRaftClient(_ => { }).AddSingletonService<Service>(OnLeaseLost.Exit).AddSingletonService<Hasty>(OnLeaseLost.Restart));
 
     [Fact]
-    public void Constructor_gets_no_fencing_token() =>
-        AssertRefused("read it in StartAsync or ExecuteAsync", services => services.AddRaftClient(_ => { }).AddSingletonService<Hasty>());
+    public void Singleton_service_must_not_be_hosted_too() => AssertRefused("within AddSingletonServices", services =>
+        services.AddHostedService<Service>().AddRaftClient(_ => { }).AddSingletonService<Service>(OnLeaseLost.Exit));
+
+    [Theory]
+    [InlineData("nothing", "adds no hosted service")]
+    [InlineData("factory", "pass OnLeaseLost.Exit")]
+    [InlineData("RxRaft", "a hosted service of RxRaft")]
+    public void Function_for_a_library_must_add_services_that_fit(string added, string problem)
+    {
+        var raft = new ServiceCollection().AddRaftClient(_ => { });
+
+        var refusal = Assert.Throws<ArgumentException>(() => raft.AddSingletonServices(OnLeaseLost.Restart, services =>
+        {
+            if (added == "factory") services.AddHostedService(_ => new Service(started));
+            if (added == "RxRaft") raft.AddSingletonService<Service>(OnLeaseLost.Restart);
+        }));
+
+        Assert.Contains(problem, refusal.Message);
+    }
+
+    [Fact]
+    public void Constructor_gets_no_fencing_token() => AssertRefused("read it in StartAsync or ExecuteAsync", services =>
+        services.AddRaftClient(_ => { }).AddSingletonService<Hasty>(OnLeaseLost.Exit));
 
     [Fact]
     public void Leader_service_must_not_be_hosted_too() => AssertRefused("remove AddHostedService<Service>", services =>

@@ -8,7 +8,7 @@ using RxRaft.Testing;
 
 namespace RxRaft.Coordination;
 
-/// <summary>A hosted service with <c>CanRestart</c> has a new instance for each run, in one process at a time.</summary>
+/// <summary>A hosted service with <see cref="OnLeaseLost.Restart"/> has a new instance for each run, in one process at a time.</summary>
 public sealed class RestartableTests : IDisposable
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
@@ -154,7 +154,7 @@ public sealed class RestartableTests : IDisposable
     {
         var builder = Host.CreateEmptyApplicationBuilder(new());
         builder.Services.AddRaftClient(options => (options.Cluster, options.Addresses) = ("a", ["127.0.0.1:1"]))
-            .AddSingletonService<Idle>("idle", work => work.CanRestart = true);
+            .AddSingletonService<Idle>(OnLeaseLost.Restart, "idle");
         return builder;
     }
 
@@ -169,19 +169,19 @@ public sealed class RestartableTests : IDisposable
 
     private SimulatedClient Add(string name, string kind, TimeSpan? progressTimeout = null)
     {
-        Action<SingletonOptions> configure = work => (work.CanRestart, work.ProgressTimeout) = (true, progressTimeout);
+        Action<WorkOptions> configure = work => work.ProgressTimeout = progressTimeout;
         var client = fleet.Cluster.AddClient(name, services =>
         {
             var raft = services.AddSingleton(new Replica(this, name)).AddRaftClient(_ => { }).AddWorkers();
             if (kind == nameof(Drainer)) services.AddHostedService<Bus>();
             _ = kind switch
             {
-                nameof(Poller) => raft.AddSingletonService<Poller>("orders", configure),
-                nameof(Ticker) => raft.AddSingletonService<Ticker>("orders", configure),
-                nameof(Subscriber) => raft.AddSingletonService<Subscriber>("orders", configure),
-                nameof(Drainer) => raft.AddSingletonService<Drainer>("orders", configure),
-                nameof(Phases) => raft.AddSingletonService<Phases>("orders", configure),
-                _ => raft.AddSingletonService<Deaf>("orders", configure),
+                nameof(Poller) => raft.AddSingletonService<Poller>(OnLeaseLost.Restart, "orders", configure),
+                nameof(Ticker) => raft.AddSingletonService<Ticker>(OnLeaseLost.Restart, "orders", configure),
+                nameof(Subscriber) => raft.AddSingletonService<Subscriber>(OnLeaseLost.Restart, "orders", configure),
+                nameof(Drainer) => raft.AddSingletonService<Drainer>(OnLeaseLost.Restart, "orders", configure),
+                nameof(Phases) => raft.AddSingletonService<Phases>(OnLeaseLost.Restart, "orders", configure),
+                _ => raft.AddSingletonService<Deaf>(OnLeaseLost.Restart, "orders", configure),
             };
         });
         fleet.Advance(3);

@@ -11,7 +11,7 @@ using RxRaft.Testing;
 
 namespace RxRaft.Coordination;
 
-/// <summary>By default, a singleton service keeps the contract of a hosted service, and its process ends with its ownership.</summary>
+/// <summary>With <see cref="OnLeaseLost.Exit"/>, a service keeps the contract of a hosted one, and ends with its process.</summary>
 public sealed class StartOnceTests : IDisposable
 {
     private readonly WorkerFleet fleet = new();
@@ -44,10 +44,10 @@ public sealed class StartOnceTests : IDisposable
     {
         var active = Add("a", raft =>
         {
-            raft.AddSingletonService<First>().Services.AddHostedService<Plain>();
-            raft.AddSingletonService<Second>();
+            raft.AddSingletonService<First>(OnLeaseLost.Exit).Services.AddHostedService<Plain>();
+            raft.AddSingletonService<Second>(OnLeaseLost.Exit);
         });
-        Add("b", raft => raft.AddSingletonService<First>().AddSingletonService<Second>());
+        Add("b", raft => raft.AddSingletonService<First>(OnLeaseLost.Exit).AddSingletonService<Second>(OnLeaseLost.Exit));
         events.Clear();
 
         Cluster.Stop(active);
@@ -61,7 +61,7 @@ public sealed class StartOnceTests : IDisposable
     [Theory, InlineData("cut"), InlineData("revoke"), InlineData("stop, cut"), InlineData("stop, revoke")]
     public void Process_without_its_lease_exits_before_the_successor_starts(string faults)
     {
-        var active = Add("a", raft => raft.AddSingletonService<First>().Services
+        var active = Add("a", raft => raft.AddSingletonService<First>(OnLeaseLost.Exit).Services
             .AddHostedService(own => new Slow(own.GetRequiredService<TimeProvider>(), stopSeconds: 25)));
         Add("b");
         if (faults.StartsWith("stop", StringComparison.Ordinal)) Cluster.Stop(active);
@@ -91,7 +91,7 @@ public sealed class StartOnceTests : IDisposable
     [Trait(Category.Name, Category.Slow)]
     public void Successor_waits_for_a_slow_disposal_but_not_for_one_that_hangs(int seconds, bool exits)
     {
-        var active = Add("a", raft => raft.AddSingletonService<First>().Services
+        var active = Add("a", raft => raft.AddSingletonService<First>(OnLeaseLost.Exit).Services
             .AddHostedService(own => new Slow(own.GetRequiredService<TimeProvider>(), disposalSeconds: seconds)));
         Add("b");
 
@@ -105,8 +105,8 @@ public sealed class StartOnceTests : IDisposable
     [Fact]
     public void Slow_start_is_logged_and_does_not_use_up_the_progress_timeout_of_the_next_service()
     {
-        var only = Add("a", raft => raft.AddSingletonService<Slow>()
-            .AddSingletonService<First>(work => work.ProgressTimeout = TimeSpan.FromSeconds(3)).Services
+        var only = Add("a", raft => raft.AddSingletonService<Slow>(OnLeaseLost.Exit)
+            .AddSingletonService<First>(OnLeaseLost.Exit, configure: work => work.ProgressTimeout = TimeSpan.FromSeconds(3)).Services
             .AddScoped(own => new Slow(own.GetRequiredService<TimeProvider>(), startSeconds: 35)));
 
         fleet.Advance(45);
@@ -133,20 +133,57 @@ public sealed class StartOnceTests : IDisposable
     public void Exits_in_repeated_outages_are_no_crash_loop()
     {
         var only = Add("a");
-        for (var outage = 1; outage <= 5; outage++)
+        for (var outage = 1; outage <= 9; outage++)
         {
             fleet.InterruptCluster(seconds: 12);
             Cluster.Restart(only);
             fleet.Advance(6);
 
-            Assert.Equal(1 + outage, Starts.Length);
+            Assert.Equal((1 + outage, ""), (Starts.Length, fleet.Alarm));
         }
+    }
+
+    [Fact]
+    [Trait(Category.Name, Category.Slow)]
+    public void Exits_after_network_partitions_get_no_crash_loop_backoff_but_raise_the_alarm()
+    {
+        var only = Add("a", raft => raft.AddSingletonService<First>(OnLeaseLost.Exit).AddSingletonService<Second>(OnLeaseLost.Exit));
+        for (var exit = 1; exit <= 9; exit++)
+        {
+            Cluster.Isolate(only);
+            fleet.Advance(15);
+            Cluster.Reconnect(only);
+            Cluster.Restart(only);
+            fleet.Advance(4);
+
+            Assert.Equal(1 + exit, Starts.Length);
+        }
+
+        Assert.Contains(CrashLoop.Error, fleet.Alarm, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Successor_waits_for_what_the_container_disposes_of_last()
+    {
+        var active = Add("a", raft => raft.AddSingletonService<First>(OnLeaseLost.Exit).Services
+            .AddSingleton(own => new Slow(own.GetRequiredService<TimeProvider>(), disposalSeconds: 20))
+            .Insert(0, ServiceDescriptor.Singleton<IHostedService>(own => own.GetRequiredService<Slow>())));
+        Add("b");
+
+        Cluster.Stop(active);
+        Assert.True(Cluster.TryRunUntil(_ => Starts == "ab" || !Cluster.IsRunning(active), TimeSpan.FromSeconds(60)));
+        Assert.Equal("a", Starts);
+
+        fleet.Advance(0.5);
+        Assert.Equal("ab", Starts);
+        Assert.DoesNotContain(log, line => line.Level is "Critical" or "Error");
     }
 
     [Fact]
     public void New_leader_or_replica_changes_nothing()
     {
-        void Register(RaftClusterBuilder raft) => raft.AddSingletonService<First>("x").AddSingletonService<First>("y");
+        void Register(RaftClusterBuilder raft) =>
+            raft.AddSingletonService<First>(OnLeaseLost.Exit, "x").AddSingletonService<First>(OnLeaseLost.Exit, "y");
         var active = Add("a", Register);
 
         Add("b", Register);
@@ -173,7 +210,7 @@ public sealed class StartOnceTests : IDisposable
     {
         brokenStep = "round";
 
-        var only = Add("a", raft => raft.AddSingletonService<First>().Services
+        var only = Add("a", raft => raft.AddSingletonService<First>(OnLeaseLost.Exit).Services
             .Configure<HostOptions>(host => host.BackgroundServiceExceptionBehavior = BackgroundServiceExceptionBehavior.Ignore));
         fleet.Advance(20);
 
@@ -199,8 +236,9 @@ public sealed class StartOnceTests : IDisposable
     [Fact]
     public void Progress_timeout_stops_the_host_although_another_service_makes_progress()
     {
-        var only = Add("a", raft => raft.AddSingletonService<First>(work => work.ProgressTimeout = TimeSpan.FromSeconds(3))
-            .AddSingletonService<Second>(work => work.ProgressTimeout = TimeSpan.FromSeconds(20)));
+        var only = Add("a", raft => raft
+            .AddSingletonService<First>(OnLeaseLost.Exit, configure: work => work.ProgressTimeout = TimeSpan.FromSeconds(3))
+            .AddSingletonService<Second>(OnLeaseLost.Exit, configure: work => work.ProgressTimeout = TimeSpan.FromSeconds(20)));
 
         fleet.Advance(15);
         Assert.True(Cluster.IsRunning(only));
@@ -245,13 +283,37 @@ public sealed class StartOnceTests : IDisposable
     }
 
     [Fact]
-    public void Other_program_with_the_same_name_gets_a_warning_but_a_new_release_does_not()
+    public void Standby_reports_its_services_that_the_active_replica_lacks_until_they_run()
     {
-        Add("a");
-        Add("b", raft => raft.AddSingletonService<First>().AddSingletonService<Second>());
-        Add("c", raft => raft.AddSingletonService<Plain>());
+        var active = Add("a");
+        var standby = Add("b", raft => raft.AddSingletonService<First>(OnLeaseLost.Exit).AddSingletonService<Second>(OnLeaseLost.Exit));
 
-        Assert.Equal("c", Assert.Single(log, line => line.Message.StartsWith("Another program", StringComparison.Ordinal)).Process);
+        var warning = Assert.Single(log, line => line.Message.Contains("run nowhere", StringComparison.Ordinal));
+        Assert.StartsWith("These singleton services run nowhere: Second.", warning.Message, StringComparison.Ordinal);
+        Assert.Equal(warning.Message, fleet.GetHealth(standby).Description);
+
+        Cluster.Stop(active);
+        fleet.Advance(4);
+        Assert.Equal(HealthStatus.Healthy, fleet.GetHealth(standby).Status);
+    }
+
+    [Fact]
+    public void Standby_with_fewer_services_reports_nothing()
+    {
+        Add("a", raft => raft.AddSingletonService<First>(OnLeaseLost.Exit).AddSingletonService<Second>(OnLeaseLost.Exit));
+
+        Assert.Equal(HealthStatus.Healthy, fleet.GetHealth(Add("b")).Status);
+    }
+
+    [Theory, InlineData(3, true), InlineData(30, true), InlineData(100, false)]
+    public void Label_of_many_services_denies_none_of_them(int count, bool showsMissingOnes)
+    {
+        var services = Enumerable.Range(0, count).Select(number => $"ConsumerOfQueue{number}").ToList();
+
+        var label = ProgramLabel.Create("Shop", services);
+
+        Assert.DoesNotContain(services, service => ProgramLabel.Lacks(label, service));
+        Assert.Equal(showsMissingOnes, ProgramLabel.Lacks(label, "Mailer"));
     }
 
     [Fact]
@@ -261,8 +323,9 @@ public sealed class StartOnceTests : IDisposable
         Cluster.AddClient("a", services =>
         {
             services.AddSingleton(new Replica(this, "a"));
-            services.AddRaftClient(configuration.GetSection("Raft")).AddSingletonService<First>();
-            services.AddRaftClient(configuration.GetSection("Raft")).AddSingletonService<Second>().AddSingletonService<First>();
+            services.AddRaftClient(configuration.GetSection("Raft")).AddSingletonService<First>(OnLeaseLost.Exit);
+            services.AddRaftClient(configuration.GetSection("Raft"))
+                .AddSingletonService<Second>(OnLeaseLost.Exit).AddSingletonService<First>(OnLeaseLost.Exit);
             Assert.Throws<InvalidOperationException>(() => services.AddRaftClient(configuration.GetSection("Other")));
         });
         fleet.Advance(2);
@@ -270,27 +333,30 @@ public sealed class StartOnceTests : IDisposable
         Assert.Equal(["a create First", "a create Second", "a start First", "a start Second"], events);
     }
 
-    [Theory, InlineData(true), InlineData(false)]
-    public void Registration_of_a_library_is_taken_over(bool hasFactory)
+    [Fact]
+    public void All_hosted_services_that_a_function_registers_are_taken_over_and_no_others()
     {
         foreach (var name in new[] { "a", "b" })
             Add(name, raft =>
             {
-                if (hasFactory) raft.Services.AddHostedService(own => ActivatorUtilities.CreateInstance<Second>(own));
-                else raft.Services.AddHostedService<Second>();
-                raft.AddSingletonService<Second>();
+                raft.Services.AddHostedService<Plain>();
+                raft.AddSingletonServices(OnLeaseLost.Exit, services => services
+                    .AddHostedService<First>()
+                    .AddSingleton<IHostedService>(own => ActivatorUtilities.CreateInstance<Second>(own)));
             });
 
-        Assert.Equal(["a create Second", "a start Second", "b create Second"], events);
+        Assert.Equal(
+            ["a start Plain", "a start First", "a start Second", "b start Plain"],
+            events.Where(one => one.Contains("start", StringComparison.Ordinal)));
     }
 
     private static void AddChecked(RaftClusterBuilder raft) => raft
-        .AddSingletonService<Second>(work => work.HealthCheck = "self")
-        .AddSingletonService<First>(work => work.HealthCheck = "database");
+        .AddSingletonService<Second>(OnLeaseLost.Exit, configure: work => work.HealthCheck = "self")
+        .AddSingletonService<First>(OnLeaseLost.Exit, configure: work => work.HealthCheck = "database");
 
     private SimulatedClient Add(string name, Action<RaftClusterBuilder>? register = null)
     {
-        register ??= raft => raft.AddSingletonService<First>();
+        register ??= raft => raft.AddSingletonService<First>(OnLeaseLost.Exit);
         var client = Cluster.AddClient(name, services =>
         {
             services.AddHealthChecks().AddCheck("self", () => HealthCheckResult.Healthy()).AddAsyncCheck("database", CheckDatabaseAsync);

@@ -68,7 +68,7 @@ internal sealed class Bookkeeping(Shop shop)
         {
             raft.AddWorkers().Services.AddScoped(CreateRuns);
             if (shop.HasWork(process))
-                raft.AddJob<Runs>(Closing, "*/10 * * * * *").AddSingletonService<Runs>(Sweeper, work => work.CanRestart = true);
+                raft.AddJob<Runs>(Closing, "*/10 * * * * *").AddSingletonService<Runs>(OnLeaseLost.Restart, Sweeper);
         });
         shop.AddJob(_ => true, ObserveAsync);
         shop.AddJob(process => process.IsNode, job => job.RepeatAsync(2, end => SteerAsync(job, end)));
@@ -88,6 +88,8 @@ internal sealed class Bookkeeping(Shop shop)
 
     private Runs CreateRuns(IServiceProvider services) =>
         new(this, new(shop, services, CancellationToken.None), services.GetRequiredService<WorkContext>());
+
+    private void ReportLoss(Job job) => shop.OnLeaseLost(job, "the singleton service");
 
     private bool IsExcused(string kind, string name) => !Store.CanBeServed(name) || shop.Swarm.MayWaitAfterDeaths($"{kind}:{name}");
 
@@ -235,7 +237,10 @@ internal sealed class Bookkeeping(Shop shop)
     {
         public Task ExecuteAsync(JobRun run, CancellationToken cancellationToken) => owner.CloseAsync(job, run, cancellationToken);
 
-        protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
-            owner.Store.RunAsync(new(job, Sweeper, context.FencingToken, stoppingToken) { IsSupervised = true, Context = context });
+        protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+        {
+            using var watching = context.Lease.Lost.Register(() => owner.ReportLoss(job));
+            await owner.Store.RunAsync(new(job, Sweeper, context.FencingToken, stoppingToken) { IsSupervised = true, Context = context });
+        }
     }
 }

@@ -1,4 +1,5 @@
 using System.IO;
+using System.Linq;
 using System.Threading;
 using System.Threading.Tasks;
 using Microsoft.Extensions.DependencyInjection;
@@ -18,7 +19,7 @@ internal sealed class Exports(Swarm swarm)
     private const string Partner = "partner";
     private const int MaxUnreportedFailures = 3, MaxQuickDeaths = 6;
 
-    private static readonly TimeSpan Step = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Step = TimeSpan.FromSeconds(2), Lifetime = TimeSpan.FromSeconds(10);
 
     /// <summary>Enough for three timeouts in each of two processes.</summary>
     private static readonly TimeSpan MaxUnreportedTime = TimeSpan.FromMinutes(12);
@@ -28,6 +29,7 @@ internal sealed class Exports(Swarm swarm)
     private TimeSpan timeout = TimeSpan.FromSeconds(100), servedAt;
     private int failuresInRow;
     private Style style;
+    private OnLeaseLost? onLeaseLost;
 
     /// <summary>How the loop of a service lets RxRaft know of its failures.</summary>
     private enum Style { Throws, ThrowsAndReports, CatchesAndReports, CatchesWithHealthCheck }
@@ -54,11 +56,10 @@ internal sealed class Exports(Swarm swarm)
         style = (Style)swarm.Random.NextInt(4);
 
         // The other styles would stop their hosts for as long as the partner is down, as they should.
-        var canRestart = style != Style.CatchesWithHealthCheck || swarm.Random.NextBool(0.5);
+        onLeaseLost = style != Style.CatchesWithHealthCheck || swarm.Random.NextBool(0.5) ? OnLeaseLost.Restart : OnLeaseLost.Exit;
         AddReplicas(raft => raft
-            .AddSingletonService<Export>("export", work =>
+            .AddSingletonService<Export>(onLeaseLost.Value, "export", work =>
             {
-                work.CanRestart = canRestart;
                 work.ProgressTimeout = ProgressTimeout;
                 work.HealthCheck = style == Style.CatchesWithHealthCheck ? Partner : null;
             })
@@ -114,12 +115,18 @@ internal sealed class Exports(Swarm swarm)
         servedAt = swarm.Now;
     }
 
+    /// <summary>A lease that expires across an election does not count as a crash: see reference/workers.md.</summary>
+    private bool IsExcused(TimeSpan death) => swarm.Elections.Any(at => at > death - Step && at < death + Lifetime + Step);
+
     /// <summary>As when it runs out of memory.</summary>
     private async Task DieAsync(SwarmProcess process)
     {
         deaths.Add(swarm.Now);
-        var recent = deaths.FindAll(at => swarm.Now - at <= TimeSpan.FromMinutes(2)).Count;
-        swarm.Assert(SlowedDown, recent <= MaxQuickDeaths, $"it has killed {recent} processes within two minutes");
+        var recent = deaths.FindAll(at => swarm.Now - at <= TimeSpan.FromMinutes(2) && !IsExcused(at)).Count;
+
+        // With the exit, that is the task of the supervisor.
+        var isSlowEnough = recent <= MaxQuickDeaths || onLeaseLost == OnLeaseLost.Exit;
+        swarm.Assert(SlowedDown, isSlowEnough, $"it has killed {recent} processes within two minutes");
         process.Kill();
         await Task.Yield();
     }

@@ -11,10 +11,6 @@ internal sealed class Invoicers(Shop shop)
 {
     private const string InTurns = "the lock 'invoices'", Kept = "the lock 'import'";
 
-    /// <summary>A lease may end a lifetime after a fault, and a write of a slow disk 25 s after it.</summary>
-    private static readonly TimeSpan CalmTime = TimeSpan.FromSeconds(40);
-
-    private string? needlessLoss;
     private TimeSpan lastTurn;
 
     private Store Store => shop.Store;
@@ -34,7 +30,6 @@ internal sealed class Invoicers(Shop shop)
         if (shop.Random.NextBool(0.4)) SharedLocks.AddTo(shop);
         shop.Swarm
             .Eventually("a free lock gets a holder", () => Store.IsServed(Kept) || !Store.CanBeServed(Kept), Shop.RecoveryLimit)
-            .Eventually("a holder keeps its lock while nothing fails", () => needlessLoss is null, TimeSpan.Zero, () => needlessLoss!)
             .HoldsOrIsReported("a lock that nobody gets is reported", () => IsInUse() || !waiters.Any(), subject: "lock");
     }
 
@@ -77,15 +72,7 @@ internal sealed class Invoicers(Shop shop)
     {
         await using var handle = await job.Get<RaftLockProvider>().CreateLock(name).AcquireAsync(cancellationToken: end);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(handle.HandleLostToken, end);
-        using var watching = handle.HandleLostToken.Register(() => OnLost(job));
+        using var watching = handle.HandleLostToken.Register(() => shop.OnLeaseLost(job, "a lock"));
         await Store.RunAsync(new(job, name, handle.FencingToken, stop.Token));
-    }
-
-    private void OnLost(Job job)
-    {
-        shop.Swarm.Note($"{job.Process} loses a lock");
-        Fault[] harmless = [Faults.Burst, Faults.LeadershipTransfer, Faults.Snapshots, Faults.WrongClock, Faults.Clone];
-        if (!job.IsStopping && shop.FindRecent(CalmTime).All(incident => harmless.Contains(incident.Fault)))
-            needlessLoss ??= $"{job.Process} has lost it";
     }
 }

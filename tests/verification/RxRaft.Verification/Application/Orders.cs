@@ -97,6 +97,7 @@ internal sealed class Orders
     {
         AddBug("timer sets itself to now", BookBugs.TimerLoops, AlarmKind.TimerStuck);
         AddBug("timer throws", BookBugs.TimerThrows, AlarmKind.TimerStuck);
+        SharedLoad.AddSlowTimer(shop);
         shop.Swarm.Eventually("timers fire", () => AreTimersOnTime() || Has(BookBugs.TimerThrows), Shop.RecoveryLimit)
             .HoldsOrIsReported("a late timer is reported", AreTimersOnTime, subject: "timer");
         shop.ExpectAlarm(AlarmKind.TimerStuck, "a loop", () => IsDeployed && Has(BookBugs.TimerLoops), promptSeconds: 20);

@@ -22,6 +22,15 @@ internal sealed class Shop
         Faults.LowDisk, Faults.StalledApply,
     ];
 
+    private static readonly string[] HarmlessToLeases =
+    [
+        Faults.Burst.Name, Faults.LeadershipTransfer.Name, Faults.Snapshots.Name, Faults.WrongClock.Name, Faults.Clone.Name,
+        Faults.AllDisksLow.Name, SharedLoad.FullStates,
+    ];
+
+    /// <summary>A lease may end a lifetime after a fault, and a write of a slow disk 25 s after it.</summary>
+    private static readonly TimeSpan CalmTime = TimeSpan.FromSeconds(40);
+
     private readonly List<Action<SwarmProcess, RaftClusterBuilder>> registrations = [];
     private readonly List<Fault> faults = [];
     private readonly int nodesWithWork;
@@ -128,6 +137,14 @@ internal sealed class Shop
     public bool MayDelayLeases() => Store.WasFaulty || FindRecent(TimeSpan.FromSeconds(15))
         .Any(incident => LeaseDelays.Contains(incident.Fault) || incident.Fault.Name == FragileNode.MemoryShortage);
 
+    /// <summary>Fails the run if no recent fault explains that a process has lost a lock or its work.</summary>
+    public void OnLeaseLost(Job job, string resource)
+    {
+        Swarm.Note($"{job.Process} loses {resource}");
+        var isNeedless = !job.IsStopping && FindRecent(CalmTime).All(incident => HarmlessToLeases.Contains(incident.Fault.Name));
+        Swarm.Assert("a holder keeps its lease while nothing fails", !isNeedless, $"{job.Process} has lost {resource}");
+    }
+
     /// <summary>Adds a liveness rule that must hold for a time without a break. Work that runs only now and then is not done.</summary>
     public void ExpectSteady(string rule, Func<bool> holds, double forSeconds, double withinSeconds)
     {
@@ -188,6 +205,7 @@ internal sealed class Shop
         // A pause has less to find here than in most applications. A node that is unhealthy but still answers has more.
         Fault[] common = [Faults.Pause, Faults.FullDisk, Faults.LowDisk, Faults.StalledApply, Faults.CrashLoop];
         Add(common.Select(fault => fault with { Weight = 2 }));
+        SharedLoad.AddFullStates(this);
         Register((_, raft) => raft.Services.AddHealthChecks().AddRaftLiveness(maxStoppingTime: TimeSpan.FromSeconds(10)));
         ExpectCheck("raft-live", process => !Store.Overdue.Any(one => one.Job.Process == process && one.IsSupervised), withinSeconds: 16);
 
@@ -198,6 +216,13 @@ internal sealed class Shop
         var hasParts = Release != Release.FirstStateMachine;
         if (hasParts) AddParts(hasMain);
         if (Random.NextBool(0.55)) Cleaner.AddTo(this);
+
+        // The rules for these loads hold only while nothing else fails, which chance would seldom allow.
+        if (Swarm.Seed % 10 == 3)
+        {
+            Swarm.Without(Faults.Default);
+            faults.RemoveAll(fault => !SharedLoad.Includes(fault));
+        }
 
         Swarm.With([.. faults.Select(Themes.Choose(this)).Select(fault => targetsWork ? fault : fault with { TargetedWeight = 0 })]);
         Swarm.WithNodes(NodeCount, RegisterProcess);

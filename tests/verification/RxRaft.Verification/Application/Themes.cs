@@ -9,9 +9,9 @@ internal static class Themes
     private static readonly string[][] All =
     [
         ["stop", "kill", "crash", "isolation", "network partition"],
-        ["all disks full", "work throws in", "stop", "crash loop", "revoked"],
+        ["all disks", "work throws in", "stop", "crash loop", "revoked"],
         ["ignores its token", "outage", "flapping", "change of members", "stop"],
-        ["mail server", "done command", "transfer", "flapping", "all disks full"],
+        ["mail server", "done command", "transfer", "flapping", "all disks"],
         ["wrong clock", "outage", "timer", "failed transfer"],
         ["restore", "recovery", "change of members", "upgrade to", "invalid setting"],
         ["isolation", "full disk", "damaged snapshot", "out of memory", "lossy", "stalled"],

@@ -35,7 +35,8 @@ internal sealed record SmallApp(Swarm Swarm, bool IsRight, bool Yields)
     public void AddLeaderWork(Func<Call, Task> work) =>
         Swarm.WithNodes(services => services.AddSingleton(work).AddRaft(_ => { }).AddLeaderService<OwnedService>());
 
-    public void AddSingleton(Func<Call, Task> work) => AddReplicas(work, raft => raft.AddSingletonService<OwnedService>("work"));
+    public void AddSingleton(Func<Call, Task> work) =>
+        AddReplicas(work, raft => raft.AddSingletonService<OwnedService>(OnLeaseLost.Exit, "work"));
 
     public void AddNightlyJob(Func<Call, Task> work) => AddReplicas(work, raft => raft.AddJob<Service>("work", "0 3 * * *"));
 

@@ -260,7 +260,7 @@ internal sealed class SingletonsScenario(
     private void RunReplica(ServiceNode replica, params string[] settings) => replica.Run(
     [
         "Version=singletons", "Raft:Cluster=singletons", $"Record={server.Address}", $"DrainTime={LongTime}", "shutdownTimeoutSeconds=30",
-        $"CanRestart={(canRestart ? "true" : "")}", .. settings,
+        $"OnLeaseLost={(canRestart ? "Restart" : "Exit")}", .. settings,
         .. voters.Select((voter, index) => $"Raft:Addresses:{index}={firewall.GetAddress(voter)}"),
     ]);
 
