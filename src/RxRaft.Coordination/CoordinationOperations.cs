@@ -16,7 +16,7 @@ public static class CoordinationOperations
     /// <remarks>
     /// The holder loses it by its next renewal. The next holder starts only when the old one has released it, or when it has expired, so
     /// at most about one lifetime after this returns. Work that ignores its token is then kept out only by the fencing token.
-    /// A process that loses the lease of a singleton service without <c>CanRestart</c> exits.
+    /// A process that loses the lease of a singleton service with <see cref="OnLeaseLost.Exit"/> exits.
     /// </remarks>
     public static async Task RevokeLeaseAsync(
         this RaftOperations operations, string part, LeaseId lease, CancellationToken cancellationToken = default)

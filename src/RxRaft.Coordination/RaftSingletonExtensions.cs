@@ -52,7 +52,7 @@ public static class RaftSingletonExtensions
     /// <param name="configure">Sets a health check or a progress timeout for each of the services. Called at once.</param>
     /// <exception cref="ArgumentException">
     /// The choice or the name is invalid. Or the function adds no hosted service, or one of RxRaft. Or the services should restart, but one
-    /// is registered as a factory or an instance, which may not give a new one.
+    /// is registered as a factory or an instance, which might return the old service.
     /// </exception>
     /// <remarks>The rules are those of <c>AddSingletonService</c>. Each service keeps its place in the order of the host.</remarks>
     public static TBuilder AddSingletonServices<TBuilder>(
@@ -83,7 +83,7 @@ public static class RaftSingletonExtensions
     {
         if (name is not null) WorkerRegistration.RequireName(name);
         if (!Enum.IsDefined(onLeaseLost))
-            throw new ArgumentException($"The choice is {onLeaseLost}: pass OnLeaseLost.Restart or OnLeaseLost.Exit", nameof(onLeaseLost));
+            throw new ArgumentException($"{onLeaseLost} is no choice: pass OnLeaseLost.Restart or OnLeaseLost.Exit", nameof(onLeaseLost));
 
         var services = builder.AddWorkers().Services.AddWorkContext();
         if (services.Any(one => one.ServiceType == typeof(SingletonGroups))) return services;
@@ -95,7 +95,7 @@ public static class RaftSingletonExtensions
     }
 
     private static string? FindProblem(ServiceDescriptor[] added, OnLeaseLost onLeaseLost) =>
-        added is [] ? "The function adds no hosted service: call the library's registration within it, and not before it as well"
+        added is [] ? "The function adds no hosted service: register the library within it, and remove any earlier registration"
         : added.Any(IsOfRxRaft) ? "The function adds a hosted service of RxRaft, which every replica needs: make that call outside of it"
         : onLeaseLost == OnLeaseLost.Restart && added.Any(one => one.ImplementationType is null)
             ? "The function adds a hosted service as a factory or an instance, so a restart might get the old one: pass OnLeaseLost.Exit"

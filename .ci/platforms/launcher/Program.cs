@@ -29,12 +29,7 @@ AssemblyLoadContext.Default.ResolvingUnmanagedDll += (_, name) =>
     resolver.ResolveUnmanagedDllToPath(name) is { } file ? NativeLibrary.Load(ForThisPlatform(file)) : 0;
 var assembly = AssemblyLoadContext.Default.LoadFromAssemblyPath(path);
 Assembly.SetEntryAssembly(assembly);
-if (path.EndsWith(".Tests.dll"))
-{
-    // RxRaft recognizes a test runner by this assembly. Any other process exits when its singleton services lose their lease.
-    Assembly.Load("Microsoft.TestPlatform.CrossPlatEngine");
-    Environment.Exit(new TestRun(assembly).Run(args.ElementAtOrDefault(1) ?? ""));
-}
+if (path.EndsWith(".Tests.dll")) Environment.Exit(new TestRun(assembly).Run(args.ElementAtOrDefault(1) ?? ""));
 
 var main = assembly.EntryPoint!;
 return main.Invoke(null, BindingFlags.DoNotWrapExceptions, null, main.GetParameters() is [] ? [] : [args[1..]], null) as int?

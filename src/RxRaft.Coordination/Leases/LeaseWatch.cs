@@ -68,7 +68,7 @@ internal sealed record LeaseWatch(Term Term, int RenewalsPerLifetime)
         return this with { Contacts = contacts.ToImmutable(), LastStall = (now, stall) };
     }
 
-    /// <summary>Whether the stall can have cost the holder its lease. A renewal that has waited for its end shows no life.</summary>
+    /// <summary>Whether the stall may have cost the holder its lease. A renewal that waited through it proves nothing.</summary>
     private bool FollowsStall(Contact contact, LeaseEntry entry) =>
         LastStall.Length >= entry.Lifetime / 3 && contact.Time - LastStall.End < GetMaxSilence(entry.Lifetime);
 

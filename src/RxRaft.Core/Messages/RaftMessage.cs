@@ -137,7 +137,7 @@ public abstract record RaftMessage
     public sealed record AppendEntries(
         Term Term, Round Round, LogPosition PrevLog, LogEntries Entries, LogIndex LeaderCommit) : RaftMessage(Term)
     {
-        /// <summary>Why the leader rejects commands, if it does. Followers then do not forward them.</summary>
+        /// <summary>Why the leader rejects ordinary commands, or all. Followers then reject the same ones.</summary>
         public Shortage Shortage { get; init; }
 
         /// <summary>The voters on which the cluster cannot rely, according to the leader. Ordered by id.</summary>

@@ -114,9 +114,10 @@ public sealed record AlarmKind(string Name)
     /// </remarks>
     public static readonly AlarmKind TimerStuck = new(nameof(TimerStuck));
 
-    /// <summary>The leader has tried the command of a timer, and that has not returned for 10 s. Other commands continue.</summary>
+    /// <summary>As the leader, this node has tried the command of a timer, which has not returned for 10 s.</summary>
     /// <remarks>
-    /// The timers of that state machine wait, and the leader hands over once. Let the command do less in one step. If it never returns,
+    /// Other commands continue. The timers of that state machine wait, and the leader hands over once.
+    /// Let the command do less in one step. If it never returns,
     /// remove its item with another command, and restart the nodes that have this alarm.
     /// </remarks>
     public static readonly AlarmKind TimerHangs = new(nameof(TimerHangs));

@@ -33,7 +33,7 @@ public enum VoterProblem
     /// <summary>Its load is <see cref="StateMachineLoad.Blocked"/>.</summary>
     Stalled = 3,
 
-    /// <summary>It has a <see cref="Shortage"/>, so a quorum that needs it rejects commands.</summary>
+    /// <summary>It has a <see cref="Shortage"/>, so a quorum that needs it rejects ordinary commands.</summary>
     ShortOfSpace = 4,
 
     /// <summary>Its shutdown has begun. Only the voter itself can distinguish that from <see cref="Stalled"/>.</summary>

@@ -45,8 +45,8 @@ public sealed record Limits
 
     /// <summary>
     /// The maximum memory of the states of all state machines together, in bytes, as the node estimates it. At the limit, commands are
-    /// rejected with <see cref="RejectionCause.StateFull"/> unless they are essential. Commands in flight may exceed it. Default: null,
-    /// which means a quarter of the memory of the process. In virtual time, null means no limit.
+    /// rejected with <see cref="RejectionCause.StateFull"/> unless they are essential, as with <c>FreesMemory</c>. Commands in flight
+    /// may exceed it. Default: null, which means a quarter of the memory of the process. In virtual time, null means no limit.
     /// </summary>
     public long? MaxStateBytes { get; init; }
 

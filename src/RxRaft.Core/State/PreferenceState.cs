@@ -27,6 +27,6 @@ public sealed record PreferenceState(Option<NodeId> LastLeader, MonotonicTime Le
     /// <summary>The term in which this node has last handed over because it was saturated.</summary>
     public Term SaturatedTerm { get; init; }
 
-    /// <summary>Until then it does not do so in a later term. A load that returns with the leadership is that of any leader.</summary>
+    /// <summary>Until this time, saturation in a later term causes no transfer. Any leader would have a load that returns.</summary>
     public MonotonicTime ToleratesLoadUntil { get; init; }
 }

@@ -40,8 +40,8 @@ public enum Shortage
     FullState = 3,
 
     /// <summary>The reserve of its disk is used up. Unlike the ones above, this also stops essential commands.</summary>
-    ExhaustedDisk = 4,
+    CriticalDisk = 4,
 
     /// <summary>Its full log has grown by another half. That also stops essential commands.</summary>
-    ExhaustedLog = 5,
+    CriticalLog = 5,
 }

@@ -7,8 +7,6 @@ namespace RxRaft.Protocol;
 public sealed record StateSizes(Seq<PartSize> Parts, long Limit)
 {
     internal long Total => Parts.Fold(0L, static (sum, part) => sum + part.Bytes);
-
-    internal Option<long> Find(string part) => Parts.Find(size => size.Part == part).Map(size => size.Bytes);
 }
 
 /// <summary>The memory that the state of one state machine needs.</summary>

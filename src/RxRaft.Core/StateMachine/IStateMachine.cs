@@ -68,7 +68,7 @@ public interface IStateMachine<TState, TCommand, TResult>
     /// <remarks>Runs on the thread of the caller that proposes the command.</remarks>
     int GetFeatureLevel(TCommand command) => 1;
 
-    /// <summary>Returns whether a command is essential: accepted although a state, a log or a disk is full. By default false.</summary>
+    /// <summary>Returns whether a command is essential: accepted at the limit of a state, a log or a disk. By default false.</summary>
     /// <remarks>
     /// Return true for a command that removes data. It may also be true for one that can never enlarge the state. Nothing checks that.
     /// Only the node that proposes the command asks, on the thread of its caller, so a change needs no feature level.

@@ -101,7 +101,7 @@ internal sealed class MessageReader
         }
     }
 
-    private static Shortage ReadShortage(uint number) => (Shortage)Math.Min(number, (uint)Shortage.ExhaustedLog);
+    private static Shortage ReadShortage(uint number) => (Shortage)Math.Min(number, (uint)Shortage.CriticalLog);
 
     private RaftMessage.AppendEntriesReply? ReadAppendEntriesReply(
         ReadOnlySequence<byte> message, in ReadOnlySequence<byte> attachment)

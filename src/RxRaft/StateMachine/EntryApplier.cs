@@ -30,7 +30,7 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
     /// <summary>By how much the state can have grown in the current work item.</summary>
     private long newBytes;
 
-    /// <summary>The number of its commands, and the state before the last one.</summary>
+    /// <summary>The number of commands in the current batch, and the state before the last one.</summary>
     private (int Count, TState? StateBeforeLast) commands;
 
     /// <summary>Measures the size of the state; by default nothing does.</summary>

@@ -5,8 +5,8 @@ public enum OnLeaseLost
 {
     /// <summary>The service is cancelled, and the process continues. Each ownership has a new instance in a new scope.</summary>
     /// <remarks>
-    /// An exception restarts the service after 1 to 10 s, from the third in a row in another replica. Choose this only if the service
-    /// leaves nothing running when it has stopped, and closes nothing that it has injected. A swarm test tries that.
+    /// An exception restarts the service after 1 to 10 s. From the third exception in a row, it moves to another replica. Choose this
+    /// only if the service leaves nothing running when it has stopped, and closes nothing that it has injected. A swarm test tries that.
     /// </remarks>
     Restart = 1,
 

@@ -9,7 +9,7 @@ namespace RxRaft.Coordination;
 internal sealed record SingletonRegistration(
     Type? Type, string? Name, OnLeaseLost OnLeaseLost, WorkOptions Options, Func<IServiceProvider, IHostedService> Resolve)
 {
-    /// <summary>For error messages.</summary>
+    /// <summary>The name of its class, for messages and for the label of a replica.</summary>
     public string Subject => Type?.Name ?? "A hosted service from AddSingletonServices";
 
     public bool HasSameOptions(SingletonRegistration other) => OnLeaseLost == other.OnLeaseLost

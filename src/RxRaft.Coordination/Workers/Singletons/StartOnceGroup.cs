@@ -151,7 +151,7 @@ internal sealed class StartOnceGroup(IServiceProvider provider, string name) : S
 
     private async Task OwnAsync(WorkContext context, CancellationToken stop)
     {
-        using var loss = context.Lease.Lost.Register(OnLeaseLost);
+        using var loss = context.Lease.Lost.Register(ExitOrStopHost);
         using var move = stop.Register(() =>
         {
             if (context.Lease.IsHeld() && TryClose()) StopHost(context.GetStopReason()!);
@@ -198,7 +198,7 @@ internal sealed class StartOnceGroup(IServiceProvider provider, string name) : S
     }
 
     /// <remarks>This runs on the thread that has noticed the loss. It needs neither the thread pool nor code of the application.</remarks>
-    private void OnLeaseLost()
+    private void ExitOrStopHost()
     {
         var isFirst = TryClose();
         if (MayExit && !released.Task.IsCompleted) Exit(LeaseLoss);

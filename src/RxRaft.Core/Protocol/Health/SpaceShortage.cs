@@ -21,7 +21,7 @@ internal static class SpaceShortage
     private const double LogReserveEnd = 1.5;
 
     /// <summary>From the least to the most harmful.</summary>
-    private enum Severity { None, FullState, OnReserve, Exhausted }
+    private enum Severity { None, FullState, OnReserve, Critical }
 
     /// <summary>Handles a report of the storage. A new shortage starts a snapshot, which frees the log (§5.1.2).</summary>
     public static Transition OnDiskSpaceChanged(NodeState state, DiskSpace disk)
@@ -39,8 +39,8 @@ internal static class SpaceShortage
 
     /// <summary>Returns the worst shortage of the node itself.</summary>
     public static Shortage GetOwn(NodeState state) =>
-        state.Space.Disk >= DiskSpace.Critical ? Shortage.ExhaustedDisk
-        : IsLogFull(state, LogReserveEnd) ? Shortage.ExhaustedLog
+        state.Space.Disk >= DiskSpace.Critical ? Shortage.CriticalDisk
+        : IsLogFull(state, LogReserveEnd) ? Shortage.CriticalLog
         : state.Space.IsShort ? Shortage.Disk
         : IsLogFull(state) ? Shortage.FullLog
         : StateQuota.IsFull(state) ? Shortage.FullState
@@ -52,11 +52,11 @@ internal static class SpaceShortage
     /// <summary>Whether a node with this shortage is unfit. One with a full state is not: it serves as well as the others.</summary>
     public static bool IsUnfit(Shortage shortage) => GetSeverity(shortage) >= Severity.OnReserve;
 
-    public static bool StopsAllCommands(Shortage shortage) => GetSeverity(shortage) == Severity.Exhausted;
+    public static bool StopsAllCommands(Shortage shortage) => GetSeverity(shortage) == Severity.Critical;
 
-    public static bool IsOfDisk(Shortage shortage) => shortage is Shortage.Disk or Shortage.ExhaustedDisk;
+    public static bool IsOfDisk(Shortage shortage) => shortage is Shortage.Disk or Shortage.CriticalDisk;
 
-    public static bool IsOfLog(Shortage shortage) => shortage is Shortage.FullLog or Shortage.ExhaustedLog;
+    public static bool IsOfLog(Shortage shortage) => shortage is Shortage.FullLog or Shortage.CriticalLog;
 
     /// <summary>Whether a follower has room for the leadership: it is fit, or at least it could still keep the leases.</summary>
     public static bool HasRoomToLead(NodeState state, Leader leader, NodeId follower) =>
@@ -125,7 +125,7 @@ internal static class SpaceShortage
         Shortage.None => Severity.None,
         Shortage.FullState => Severity.FullState,
         Shortage.Disk or Shortage.FullLog => Severity.OnReserve,
-        Shortage.ExhaustedDisk or Shortage.ExhaustedLog => Severity.Exhausted,
+        Shortage.CriticalDisk or Shortage.CriticalLog => Severity.Critical,
         _ => throw Unreachable.Case(shortage),
     };
 
@@ -140,7 +140,7 @@ internal static class SpaceShortage
     }
 
     private static Shortage GetOfNeededFollowers(NodeState state, Leader leader) =>
-        Needs(state, leader, Severity.Exhausted) ? Choose(state, leader, Shortage.ExhaustedDisk, Shortage.ExhaustedLog)
+        Needs(state, leader, Severity.Critical) ? Choose(state, leader, Shortage.CriticalDisk, Shortage.CriticalLog)
         : Needs(state, leader, Severity.OnReserve) ? Choose(state, leader, Shortage.Disk, Shortage.FullLog)
         : NeedsFullFollower(state, leader) ? Shortage.FullState
         : Shortage.None;

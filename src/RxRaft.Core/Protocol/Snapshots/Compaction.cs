@@ -198,7 +198,7 @@ internal static class Compaction
         return state.AppliedSize + state.Log.EntriesBetween(state.LastApplied, index).Size;
     }
 
-    /// <summary>A node with a full log takes no commands. It must not wait for a minute after its disk has got room again.</summary>
+    /// <summary>A node with a full log takes no ordinary commands. It must not wait for a minute when its disk has room again.</summary>
     private static bool IsRetryUrgent(NodeState state, TimeSpan sinceFailure) =>
         sinceFailure >= MaxRetryDelayOfFullLog && !state.Space.IsShort && SpaceShortage.IsLogFull(state);
 }

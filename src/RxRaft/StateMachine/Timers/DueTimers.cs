@@ -101,7 +101,7 @@ internal sealed class DueTimers<TState, TCommand, TResult>(
             var (after, problem) = TryApply(state, serialized, ownContext);
             var following = problem is null ? GetNext(after, now) : next;
 
-            // The comparison skips what both states share, so it costs no more than the command has changed.
+            // The comparison skips what both states share, so its cost depends only on what the command has changed.
             if (problem is null && IsStillNext(following, timer))
                 problem = SameValue.IsProven(state, after) ? "changes nothing"
                     : backoff.HasRepeatedTooLong(now) ? "has stayed the next one for a minute"

@@ -14,8 +14,9 @@ public interface ICommand<TState, TResult> : ICommand<TState>
     /// <param name="context">The feature level and the time of the command.</param>
     /// <returns>The new state, and the result for the caller.</returns>
     /// <remarks>
-    /// §2.1. Every node calls it on its own copy of the command, on the thread that applies commands. So it must depend only on the command
-    /// and these arguments. If it throws, the state stays as it was, and the caller gets a <see cref="CommandFailedException"/>.
+    /// §2.1. Every node calls it on its own copy of the command, on the thread that applies commands. The leader also tries the command
+    /// of a timer in advance, on another thread. So it must depend only on the command and these arguments. If it throws, the state
+    /// stays as it was, and the caller gets a <see cref="CommandFailedException"/>.
     /// </remarks>
     (TState State, TResult Result) Apply(TState state, ApplyContext context);
 }

@@ -11,7 +11,7 @@ public sealed class RaftCommandAttribute(string name) : Attribute
     /// <summary>The feature level that has introduced the command. Until it is active, the command is rejected. By default 1.</summary>
     public int FeatureLevel { get; init; } = 1;
 
-    /// <summary>Whether the command removes data, and so is accepted although a state, a log or a disk is full. By default false.</summary>
+    /// <summary>Whether the command removes data, and so is accepted at the limit of a state, a log or a disk. By default false.</summary>
     /// <remarks>See <see cref="IStateMachine{TState, TCommand, TResult}.FreesMemory"/>.</remarks>
     public bool FreesMemory { get; init; }
 }

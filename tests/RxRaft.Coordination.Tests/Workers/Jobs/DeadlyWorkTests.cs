@@ -70,14 +70,14 @@ public sealed class DeadlyWorkTests
     }
 
     [Fact]
-    public void Owners_that_die_minutes_apart_cause_neither_a_delay_nor_an_alarm()
+    public void Owners_that_die_six_minutes_apart_cause_neither_a_delay_nor_an_alarm()
     {
         using var fleet = new WorkerFleet { ReportsProgress = false };
         var owner = fleet.Add("first", partitions: 1);
-        for (var death = 0; death < 4; death++)
+        for (var death = 0; death < 9; death++)
         {
             var next = fleet.Add($"next{death}", partitions: 1);
-            fleet.Advance(60);
+            fleet.Advance(360);
             fleet.Kill(owner);
             fleet.Advance(13);
             owner = next;

@@ -212,7 +212,7 @@ public sealed class LeaderFitnessTests
 
     [Theory]
     [InlineData(Shortage.Disk, true)]
-    [InlineData(Shortage.ExhaustedLog, false)]
+    [InlineData(Shortage.CriticalLog, false)]
     public void Leader_without_a_reserve_transfers_to_a_voter_that_still_has_one(Shortage shortage, bool transfers)
     {
         var exhausted = Leader.Process(new Input.DiskSpaceChanged(DiskSpace.Critical)).State;

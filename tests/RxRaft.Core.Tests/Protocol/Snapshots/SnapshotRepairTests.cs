@@ -39,7 +39,7 @@ public class SnapshotRepairTests
 
         var step = follower.Receive(S2, Messages.Append(3, follower.LastLog, [3], commit: 3, round: 7));
 
-        Assert.Equal((Index(2), Shortage.ExhaustedLog), (step.State.Log.LastIndex, step.Reply<AppendEntriesReply>().Shortage));
+        Assert.Equal((Index(2), Shortage.CriticalLog), (step.State.Log.LastIndex, step.Reply<AppendEntriesReply>().Shortage));
     }
 
     [Fact]

@@ -16,15 +16,15 @@ internal static class SingletonsCommand
     private static readonly Cli.Option<int> Rounds =
         CommandOptions.CreateNumber("--rounds N", "How often it runs, each time with a new cluster (default: 1).", 1, 1_000);
 
-    private static readonly Cli.Option<bool> CanRestart =
-        CommandOptions.CreateFlag("--can-restart", "Declare wrongly that the services can restart. The command must fail then.");
+    private static readonly Cli.Option<bool> Restart =
+        CommandOptions.CreateFlag("--restart", "Declare wrongly that the services can restart. The command must fail then.");
 
     private static readonly Cli.Option<bool> NoBuild =
         CommandOptions.CreateFlag("--no-build", "Use the service as it was last built in the configuration Release.");
 
     public static Cli.Command Create()
     {
-        var command = new Cli.Command("singletons", Description) { Rounds, CanRestart, NoBuild };
+        var command = new Cli.Command("singletons", Description) { Rounds, Restart, NoBuild };
         command.SetAction(Run);
         return command;
     }
@@ -32,7 +32,7 @@ internal static class SingletonsCommand
     private static int Run(Cli.ParseResult input) => OperatingSystem.IsLinux()
         ? DeployCommand.Run(DeployCommand.ServiceFolder, build: !input.GetValue(NoBuild), async program =>
         {
-            for (var round = 0; round < input.Find(Rounds).IfNone(1); round++) await RunRoundAsync(program, input.GetValue(CanRestart));
+            for (var round = 0; round < input.Find(Rounds).IfNone(1); round++) await RunRoundAsync(program, input.GetValue(Restart));
             return true;
         })
         : CommandLine.Reject("The faults of real processes need Linux: use the command 'system' here", input.InvocationConfiguration.Error);
