@@ -35,7 +35,13 @@ public static class RaftSingletonExtensions
         where T : class, IHostedService
     {
         var services = Prepare(builder, onLeaseLost, name);
-        AddProxy(services, services.Count, RegisterType(services, typeof(T), name, onLeaseLost, WorkOptions.Create(configure)));
+        var added = Register(services, ServiceDescriptor.Singleton<IHostedService, T>(), name, onLeaseLost, WorkOptions.Create(configure));
+
+        // Several modules of a program may add the same service.
+        var earlier = WorkerRegistration.Find(services)!.Singletons.Find(one => (one.Type, one.Name) == (typeof(T), name));
+        if (earlier is null) AddProxy(services, services.Count, added);
+        else if (!earlier.HasSameOptions(added))
+            throw new ArgumentException($"{added.Subject} was added twice, with different options: add it once", nameof(configure));
         return builder;
     }
 
@@ -62,18 +68,14 @@ public static class RaftSingletonExtensions
     {
         ArgumentNullException.ThrowIfNull(register);
         var services = Prepare(builder, onLeaseLost, name);
-        var (options, earlier) = (WorkOptions.Create(configure), services.ToArray());
-        register(services);
-        var added = services.Except(earlier).Where(one => one.ServiceType == typeof(IHostedService) && !one.IsKeyedService).ToArray();
+        var (options, added) = (WorkOptions.Create(configure), FindAddedServices(services, register, name));
         if (FindProblem(added, onLeaseLost) is { } problem) throw new ArgumentException(problem, nameof(register));
 
         foreach (var hosted in added)
         {
             var position = services.IndexOf(hosted);
             services.RemoveAt(position);
-            AddProxy(services, position, hosted.ImplementationType is { } type
-                ? RegisterType(services, type, name, onLeaseLost, options)
-                : new(Type: null, name, onLeaseLost, options, RegisterInstance(services, hosted)));
+            AddProxy(services, position, Register(services, hosted, name, onLeaseLost, options));
         }
 
         return builder;
@@ -94,6 +96,16 @@ public static class RaftSingletonExtensions
         return services;
     }
 
+    /// <remarks>The function sees what was taken over earlier, so that <c>AddHostedService</c> still adds a service only once.</remarks>
+    private static ServiceDescriptor[] FindAddedServices(IServiceCollection services, Action<IServiceCollection> register, string? name)
+    {
+        var takenOver = WorkerRegistration.Find(services)!.Singletons.Where(one => one.Name == name).Select(one => one.Hosted).ToList();
+        var earlier = services.Add(takenOver).ToArray();
+        register(services);
+        takenOver.ForEach(hosted => services.Remove(hosted));
+        return [.. services.Except(earlier).Where(one => one.ServiceType == typeof(IHostedService) && !one.IsKeyedService)];
+    }
+
     private static string? FindProblem(ServiceDescriptor[] added, OnLeaseLost onLeaseLost) =>
         added is [] ? "The function adds no hosted service: register the library within it, and remove any earlier registration"
         : added.Any(IsOfRxRaft) ? "The function adds a hosted service of RxRaft, which every replica needs: make that call outside of it"
@@ -105,12 +117,13 @@ public static class RaftSingletonExtensions
         (hosted.ImplementationType?.Assembly ?? hosted.ImplementationFactory?.Method.DeclaringType?.Assembly) is { } assembly
         && (assembly == typeof(RaftBuilder).Assembly || assembly == typeof(RaftWorkers).Assembly);
 
-    private static SingletonRegistration RegisterType(
-        IServiceCollection services, [DynamicallyAccessedMembers(PublicConstructors)] Type type, string? name, OnLeaseLost onLeaseLost,
-        WorkOptions options)
+    private static SingletonRegistration Register(
+        IServiceCollection services, ServiceDescriptor hosted, string? name, OnLeaseLost onLeaseLost, WorkOptions options)
     {
+        if (hosted.ImplementationType is not { } type) return new(hosted, name, onLeaseLost, options, RegisterInstance(services, hosted));
+
         services.TryAddScoped(type);
-        return new(type, name, onLeaseLost, options, scope => (IHostedService)scope.GetRequiredService(type));
+        return new(hosted, name, onLeaseLost, options, scope => (IHostedService)scope.GetRequiredService(type));
     }
 
     /// <summary>Keeps a factory in the container, which then disposes of its service as before.</summary>
@@ -122,18 +135,10 @@ public static class RaftSingletonExtensions
         return scope => (IHostedService)scope.GetRequiredKeyedService<object>(hosted);
     }
 
-    /// <summary>Gives the service its place among the hosted services, unless another module has already added it.</summary>
+    /// <summary>Gives the service its place among the hosted services.</summary>
     private static void AddProxy(IServiceCollection services, int position, SingletonRegistration added)
     {
-        var singletons = WorkerRegistration.Find(services)!.Singletons;
-        if (added.Type is not null && singletons.Find(one => (one.Type, one.Name) == (added.Type, added.Name)) is { } earlier)
-        {
-            if (earlier.HasSameOptions(added)) return;
-
-            throw new ArgumentException($"{added.Subject} was added twice, with different options: add it once");
-        }
-
-        singletons.Add(added);
+        WorkerRegistration.Find(services)!.Singletons.Add(added);
         services.Insert(position, ServiceDescriptor.Singleton<IHostedService, SingletonProxy>(
             provider => new(provider.GetRequiredService<SingletonGroups>().Add(added))));
     }

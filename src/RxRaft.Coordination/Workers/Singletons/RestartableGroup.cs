@@ -14,7 +14,7 @@ internal sealed class RestartableGroup(IServiceProvider provider, string name) :
 
     public Task Execution => Task.CompletedTask;
 
-    protected override IEnumerable<string> ServiceNames => Registrations.Select(service => service.Subject);
+    public override IEnumerable<Type> ServiceTypes => Registrations.Select(service => service.Type!);
 
     /// <remarks>They begin to stop with all workers. This wait keeps the hosted services that were added earlier running.</remarks>
     public async Task StopAsync(HostPhase phase, CancellationToken shutdownTimeout)

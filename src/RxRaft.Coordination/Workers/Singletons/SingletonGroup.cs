@@ -11,6 +11,9 @@ internal abstract class SingletonGroup(IServiceProvider services, string name)
 {
     public const string Prefix = "service:";
 
+    /// <summary>The classes of its services.</summary>
+    public abstract IEnumerable<Type> ServiceTypes { get; }
+
     protected string Name => name;
 
     protected IServiceProvider Services => services;
@@ -29,8 +32,7 @@ internal abstract class SingletonGroup(IServiceProvider services, string name)
 
     protected WorkId Id => new(Prefix + name);
 
-    /// <summary>The names of the classes of its services.</summary>
-    protected abstract IEnumerable<string> ServiceNames { get; }
+    private IEnumerable<string> ServiceNames => ServiceTypes.Select(SingletonRegistration.FormatClass).Distinct();
 
     public IProxyTarget Add(SingletonRegistration added)
     {

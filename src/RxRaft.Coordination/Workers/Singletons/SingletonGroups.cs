@@ -16,7 +16,6 @@ internal sealed class SingletonGroups(IServiceProvider services, RaftWorkers wor
 
     private readonly IProcessEnvironment process = services.GetRequiredService<IProcessEnvironment>();
     private readonly SortedDictionary<string, SingletonGroup> groups = new(StringComparer.Ordinal);
-    private readonly List<Type> types = [];
     private bool isDisposed;
 
     /// <remarks>In a test, its disposal hands the work over. What that needs is resolved before, and so is disposed afterwards.</remarks>
@@ -31,7 +30,6 @@ internal sealed class SingletonGroups(IServiceProvider services, RaftWorkers wor
     public IProxyTarget Add(SingletonRegistration added)
     {
         Validate(added);
-        if (added.Type is { } type) types.Add(type);
 
         var name = added.Name ?? services.GetRequiredService<IHostEnvironment>().ApplicationName;
         if (WorkerStateMachine.FindProblem(SingletonGroup.Prefix + name, partitions: 1, value: "").Case is string problem)
@@ -47,7 +45,7 @@ internal sealed class SingletonGroups(IServiceProvider services, RaftWorkers wor
     /// <remarks>They join after all hosted services have started, because one of those may migrate the database, or fail.</remarks>
     public Task StartAsync(CancellationToken cancellationToken)
     {
-        foreach (var type in types) services.RequireNotHosted(type);
+        foreach (var type in groups.Values.SelectMany(group => group.ServiceTypes)) services.RequireNotHosted(type);
         foreach (var group in groups.Values) group.JoinAfterStart();
         return Task.CompletedTask;
     }

@@ -1,16 +1,26 @@
+using System.Linq;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
 namespace RxRaft.Coordination;
 
 /// <summary>One singleton service, as it was added.</summary>
-/// <param name="Type">Null if a factory or an instance was registered, which need not declare it.</param>
+/// <param name="Hosted">How it would be registered as a plain hosted service.</param>
 /// <param name="Name">Null for that of the application.</param>
 /// <param name="Resolve">Gets the scope of the instance.</param>
 internal sealed record SingletonRegistration(
-    Type? Type, string? Name, OnLeaseLost OnLeaseLost, WorkOptions Options, Func<IServiceProvider, IHostedService> Resolve)
+    ServiceDescriptor Hosted, string? Name, OnLeaseLost OnLeaseLost, WorkOptions Options, Func<IServiceProvider, IHostedService> Resolve)
 {
-    /// <summary>The name of its class, for messages and for the label of a replica.</summary>
-    public string Subject => Type?.Name ?? "A hosted service from AddSingletonServices";
+    /// <summary>Null if a factory or an instance was registered, which need not declare it.</summary>
+    public Type? Type => Hosted.ImplementationType;
+
+    /// <summary>The name of its class, for messages.</summary>
+    public string Subject => Type is null ? "A hosted service from AddSingletonServices" : FormatClass(Type);
+
+    /// <summary>Returns the name of a class with its type arguments. It has no space, so that a label can separate names by one.</summary>
+    public static string FormatClass(Type type) => type.IsConstructedGenericType
+        ? $"{type.Name.Split('`')[0]}<{string.Join(',', type.GenericTypeArguments.Select(FormatClass))}>"
+        : type.Name;
 
     public bool HasSameOptions(SingletonRegistration other) => OnLeaseLost == other.OnLeaseLost
         && (Options.HealthCheck, Options.ProgressTimeout) == (other.Options.HealthCheck, other.Options.ProgressTimeout);

@@ -65,7 +65,7 @@ internal sealed class StartOnceGroup(IServiceProvider provider, string name) : S
     /// <summary>Whether the services have started here, and their successors must wait for the end of this process.</summary>
     public bool EndsWithProcess => run is not null && MayExit;
 
-    protected override IEnumerable<string> ServiceNames => services.Select(service => service.Name);
+    public override IEnumerable<Type> ServiceTypes => services.Select(service => service.Type);
 
     private bool MayExit => !isTest && !hasLocalVoter;
 

@@ -22,7 +22,9 @@ internal sealed class StartOnceService : IProxyTarget, IAsyncDisposable
         instance = registration.Resolve(scope.ServiceProvider);
     }
 
-    public string Name => instance.GetType().Name;
+    public Type Type => instance.GetType();
+
+    public string Name => SingletonRegistration.FormatClass(Type);
 
     public WorkContext Context { get; }
 

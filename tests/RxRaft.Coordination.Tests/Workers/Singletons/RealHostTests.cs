@@ -71,6 +71,26 @@ public sealed class RealHostTests
     public void Singleton_service_must_not_be_hosted_too() => AssertRefused("within AddSingletonServices", services =>
         services.AddHostedService<Service>().AddRaftClient(_ => { }).AddSingletonService<Service>(OnLeaseLost.Exit));
 
+    [Fact]
+    public void Library_with_a_factory_must_not_be_added_outside_the_function_too() => AssertRefused("and nowhere else", services =>
+    {
+        AddLibrary(services);
+        services.AddRaftClient(_ => { }).AddSingletonServices(OnLeaseLost.Exit, AddLibrary);
+
+        void AddLibrary(IServiceCollection all) => all.AddSingleton<IHostedService>(_ => new Service(started));
+    });
+
+    [Fact]
+    public void Library_must_not_be_taken_over_twice()
+    {
+        var raft = new ServiceCollection().AddRaftClient(_ => { }).AddSingletonServices(OnLeaseLost.Exit, AddLibrary);
+
+        Assert.Contains("earlier registration", Assert.Throws<ArgumentException>(AddAgain).Message);
+
+        void AddAgain() => raft.AddSingletonServices(OnLeaseLost.Exit, AddLibrary);
+        void AddLibrary(IServiceCollection all) => all.AddHostedService(_ => new Service(started));
+    }
+
     [Theory]
     [InlineData("nothing", "adds no hosted service")]
     [InlineData("factory", "pass OnLeaseLost.Exit")]

@@ -350,6 +350,24 @@ public sealed class StartOnceTests : IDisposable
             events.Where(one => one.Contains("start", StringComparison.Ordinal)));
     }
 
+    [Fact]
+    public void Class_that_a_function_registers_twice_runs_twice()
+    {
+        Add("a", raft => raft.AddSingletonServices(
+            OnLeaseLost.Exit, services => services.AddSingleton<IHostedService, First>().AddSingleton<IHostedService, First>()));
+
+        Assert.Equal(2, events.Count(one => one == "a start First"));
+    }
+
+    [Fact]
+    public void Label_tells_generic_services_apart_by_their_type_arguments()
+    {
+        var label = ProgramLabel.Create("Shop", [SingletonRegistration.FormatClass(typeof(Tuple<int, First>))]);
+
+        Assert.False(ProgramLabel.Lacks(label, SingletonRegistration.FormatClass(typeof(Tuple<int, First>))));
+        Assert.True(ProgramLabel.Lacks(label, SingletonRegistration.FormatClass(typeof(Tuple<int, Second>))));
+    }
+
     private static void AddChecked(RaftClusterBuilder raft) => raft
         .AddSingletonService<Second>(OnLeaseLost.Exit, configure: work => work.HealthCheck = "self")
         .AddSingletonService<First>(OnLeaseLost.Exit, configure: work => work.HealthCheck = "database");
