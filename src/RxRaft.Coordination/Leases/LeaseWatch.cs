@@ -68,9 +68,10 @@ internal sealed record LeaseWatch(Term Term, int RenewalsPerLifetime)
         return this with { Contacts = contacts.ToImmutable(), LastStall = (now, stall) };
     }
 
-    /// <summary>Whether the stall may have cost the holder its lease. A renewal that waited through it proves nothing.</summary>
+    /// <summary>Whether the stall may have cost the holder its lease.</summary>
+    /// <remarks>A renewal that arrives soon after it proves nothing: TCP can deliver one after its sender has exited.</remarks>
     private bool FollowsStall(Contact contact, LeaseEntry entry) =>
-        LastStall.Length >= entry.Lifetime / 3 && contact.Time - LastStall.End < GetMaxSilence(entry.Lifetime);
+        LastStall.Length >= entry.Lifetime / 3 && contact.Time - LastStall.End < entry.Lifetime;
 
     /// <summary>A little more than the time between renewals. If the holder is only late, that costs two commands.</summary>
     private TimeSpan GetMaxSilence(TimeSpan lifetime) => lifetime / RenewalsPerLifetime + lifetime / 16;

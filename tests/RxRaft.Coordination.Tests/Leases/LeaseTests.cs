@@ -54,12 +54,12 @@ public sealed class LeaseTests
     }
 
     [Theory]
-    [InlineData(20, 22, true), InlineData(20, 26, false), InlineData(1, 22, false)]
+    [InlineData(20, 22, true), InlineData(20, 29, true), InlineData(20, 33, false), InlineData(1, 22, false)]
     public void Silence_follows_an_outage_only_right_after_a_long_stall(int stall, int lastRenewal, bool followsStall)
     {
         var resumed = Watch.ExcludeStall(Seconds(stall), now: Seconds(22)).Renew(Opened, Renewal, Seconds(lastRenewal)).Watch;
 
-        Assert.Equal(followsStall, Assert.Single(resumed.FindSilent(Opened, Seconds(31)).Silent).FollowsStall);
+        Assert.Equal(followsStall, Assert.Single(resumed.FindSilent(Opened, Seconds(38)).Silent).FollowsStall);
     }
 
     [Fact]
