@@ -19,6 +19,7 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
 {
     private readonly ReportLimit failureLimit = new(maxReportsPerPeriod: 10, TimeSpan.FromSeconds(10));
     private readonly EarlyUseCheck<TState, TCommand, TResult> earlyUse = new(stateMachine);
+    private readonly Random random = new(Seed: 1);
     private ReplicatedStateBuilder<TState, TResult> replicatedState = new(ReplicatedState.CreateInitial(stateMachine)) { Part = part };
 
     /// <summary>The commands of the current work item for which the state machine has thrown.</summary>
@@ -30,8 +31,8 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
     /// <summary>By how much the state can have grown in the current work item.</summary>
     private long newBytes;
 
-    /// <summary>The number of commands in the current batch, and the state before the last one.</summary>
-    private (int Count, TState? StateBeforeLast) commands;
+    /// <summary>The number of commands in the current batch, and the states before and after a random one.</summary>
+    private (int Count, TState? Before, TState? After) commands;
 
     /// <summary>Measures the size of the state; by default nothing does.</summary>
     public StateMeter<TState>? Meter { get; init; }
@@ -87,8 +88,9 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
         var allocatedBefore = Time.AllocatedBytes;
         for (var offset = 0; offset < run.Count && stopped is null; offset++)
         {
-            if (run.First.Payload is Payload.Command) commands = (commands.Count + 1, State);
+            var before = State;
             ApplyAndAnswer(run, offset);
+            if (run.First.Payload is Payload.Command && random.Next(++commands.Count) == 0) commands = (commands.Count, before, State);
         }
 
         // A short command can add much, and a state can keep the bytes of a command without a copy.
@@ -108,7 +110,7 @@ internal sealed class EntryApplier<TState, TCommand, TResult>(
     {
         keyMemory.OnBatchApplied(replicatedState.Keys, replicatedState.ElapsedTime);
         if (newBytes > 0) Meter?.OnChanged(State, newBytes);
-        if (commands.Count > 0) Meter?.OfferSample(commands.StateBeforeLast!, State, commands.Count, newBytes);
+        if (commands.Count > 0) Meter?.OfferSample(commands.Before!, commands.After!, commands.Count, newBytes);
         (newBytes, commands) = (0, default);
         var reports = failedCommands;
         failedCommands = [];

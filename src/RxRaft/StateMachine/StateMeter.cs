@@ -26,15 +26,17 @@ internal sealed class StateMeter<TState>(
     private static readonly TimeSpan MinLongPause = TimeSpan.FromSeconds(1), MinShortPause = TimeSpan.FromMilliseconds(50);
 
     private readonly Lock gate = new();
-    private readonly SerialDisposable timer = new();
+    private readonly SerialDisposable timer = new(), sampleTimer = new();
+    private readonly Random random = new(Seed: 0);
     private readonly IStopwatch clock = timers.StartStopwatch();
     private TState? latest;
     private long size, maxGrowth, maxGrowthOfWalk, lastGrowth;
     private (long Commands, long NewBytes) unsampled;
+    private (TState Before, TState After) candidate;
     private double growthPerByte;
     private volatile bool isOutrun;
     private TimeSpan lastEnd = -MinLongPause, lastDuration, restorePauseEnd, nextSample, plannedStart = TimeSpan.MaxValue;
-    private bool hasChanged, isRunning, hasUnmeasuredRestore;
+    private bool hasChanged, isRunning, isSampling, hasUnmeasuredRestore;
 
     /// <summary>
     /// Whether the state would be well above the limit by now, if it has grown as it did before the last walk. That is no proof, so
@@ -59,20 +61,19 @@ internal sealed class StateMeter<TState>(
         }
     }
 
-    /// <summary>Takes the last command of a batch as a sample, if one is due. Call it after <see cref="OnChanged"/>.</summary>
+    /// <summary>Takes a random command of a batch for the next sample. Call it after <see cref="OnChanged"/>.</summary>
     /// <param name="before">The state before that command.</param>
     /// <param name="after">The state after it.</param>
     /// <param name="commands">The number of commands in the batch.</param>
     /// <param name="newBytes">What <see cref="OnChanged"/> has got for the batch.</param>
+    /// <remarks>All commands since the last sample have the same chance (reservoir sampling), so no rhythm can hide one.</remarks>
     public void OfferSample(TState before, TState after, int commands, long newBytes)
     {
         lock (gate)
         {
-            var all = unsampled = (unsampled.Commands + commands, unsampled.NewBytes + newBytes);
-            if (clock.Elapsed < nextSample) return;
-
-            (unsampled, nextSample) = (default, TimeSpan.MaxValue);
-            background.Schedule(() => Sample(before, after, all.Commands, all.NewBytes));
+            unsampled = (unsampled.Commands + commands, unsampled.NewBytes + newBytes);
+            if (random.NextInt64(unsampled.Commands) < commands) candidate = (before, after);
+            PlanSample();
         }
     }
 
@@ -96,6 +97,7 @@ internal sealed class StateMeter<TState>(
     public void Dispose()
     {
         lock (gate) timer.Dispose();
+        sampleTimer.Dispose();
     }
 
     private TimeSpan GetNextStart()
@@ -123,18 +125,32 @@ internal sealed class StateMeter<TState>(
         timer.Disposable = timers.Schedule(Durations.Max(TimeSpan.Zero, start - clock.Elapsed), () => background.Schedule(Walk));
     }
 
-    private void Sample(TState before, TState after, long commands, long newBytes)
+    private void PlanSample()
     {
+        if (isSampling || unsampled.Commands == 0 || timer.IsDisposed) return;
+
+        isSampling = true;
+        var wait = Durations.Max(TimeSpan.Zero, nextSample - clock.Elapsed);
+        sampleTimer.Disposable = timers.Schedule(wait, () => background.Schedule(Sample));
+    }
+
+    private void Sample()
+    {
+        TState before, after;
+        long commands, newBytes;
+        lock (gate) ((before, after), (commands, newBytes), candidate, unsampled) = (candidate, unsampled, default, default);
+
         var start = clock.Elapsed;
         var uncounted = Math.Clamp(ValueGrowth.Measure(before, after) * commands - newBytes, 0, memory.Limit);
         var end = clock.Elapsed;
         lock (gate)
         {
-            nextSample = end + Durations.Max(MinShortPause, SamplePause * (end - start));
+            (nextSample, isSampling) = (end + Durations.Max(MinShortPause, SamplePause * (end - start)), false);
             if (hasChanged) maxGrowth += (long)uncounted;
             else if (isRunning) maxGrowthOfWalk += (long)uncounted;
             PredictSize();
             PlanWalk();
+            PlanSample();
         }
     }
 

@@ -134,6 +134,24 @@ public sealed class StateMeterTests : IDisposable
     }
 
     [Fact]
+    public void Command_that_always_follows_a_small_one_is_sampled_too()
+    {
+        var (text, walks) = (new string('x', 1_000), 0);
+        using var shared = new StateMeter<object?>("", _ => ++walks, memory, scheduler, scheduler);
+        shared.OnChanged(text, newBytes: 1);
+
+        for (var request = 0; request < 9; request++)
+        {
+            scheduler.AdvanceBy(TimeSpan.TicksPerSecond / 10);
+            shared.OnChanged(text, newBytes: 1);
+            shared.OfferSample(before: text, after: text, commands: 1, newBytes: 1);
+            shared.OfferSample(before: text, after: (text, text), commands: 1, newBytes: 1);
+        }
+
+        Assert.InRange(walks, 2, 9);
+    }
+
+    [Fact]
     public void Default_limit_is_a_quarter_of_the_memory() =>
         Assert.Equal(200, new StateMemory(maxBytes: null, memoryBytes: 800, report: _ => { }).Limit);
 
