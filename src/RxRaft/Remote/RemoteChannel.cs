@@ -54,16 +54,18 @@ internal sealed class RemoteChannel<TState, TCommand, TResult>(RequestSender sen
 
     public void Send(ClientCommand<TResult> command)
     {
-        var session = command.Session!;
         var message = new Command
         {
-            Session = new() { ClusterIdentity = session.ClusterIdentity, Id = session.Id.Value },
-            Sequence = command.GetOrCreateRequest().Sequence,
-            FirstUnanswered = session.FirstUnanswered,
             Command_ = UnsafeByteOperations.UnsafeWrap(command.Prepared.Bytes),
             FeatureLevel = command.Prepared.FeatureLevel,
             Key = command.Prepared.Key is { } key ? Encode(key) : null,
         };
+        if (command.Session is { } session)
+        {
+            message.Session = new() { ClusterIdentity = session.ClusterIdentity, Id = session.Id.Value };
+            (message.Sequence, message.FirstUnanswered) = (command.GetOrCreateRequest().Sequence, session.FirstUnanswered);
+        }
+
         sender.Send(new() { Command = message }, decodeResult, command);
     }
 

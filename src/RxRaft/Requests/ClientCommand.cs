@@ -29,7 +29,7 @@ internal abstract class ClientCommand<TResult> : PendingRequest<TResult>
     /// <summary>Records the outcome of an attempt. An attempt for which this is not called may have had an effect.</summary>
     public void EndAttempt(RequestOutcome<TResult> outcome)
     {
-        if (outcome is RequestOutcome<TResult>.SessionExpired) Session!.HasExpired = true;
+        if (outcome is RequestOutcome<TResult>.SessionExpired) Session?.HasExpired = true;
         if (outcome.HadNoEffect) attemptsWithEffect--;
     }
 

@@ -67,7 +67,7 @@ internal sealed class CommandProposer<TCommand, TResult>(ICommandChannel<TComman
 
     private ClientSession? FindUsableSession() => session is { } open && open.IsUsable(channel.CoarseTime) ? open : null;
 
-    private void MarkSessionUsed(ClientCommand<TResult> command) => command.Session!.MarkUsed(channel.CoarseTime);
+    private void MarkSessionUsed(ClientCommand<TResult> command) => command.Session?.MarkUsed(channel.CoarseTime);
 
     private async Task Retry(ClientCommand<TResult> command, int failures, TimeoutHandler? onTimeout)
     {
@@ -96,7 +96,11 @@ internal sealed class CommandProposer<TCommand, TResult>(ICommandChannel<TComman
         command.ContinueAfter(WaitForSession(command.Deadline, command.CancellationToken), outcome =>
         {
             command.Session = (outcome as RequestOutcome<ClientSession>.Applied)?.Result;
-            if (command.Session is null) command.EndUnsent(outcome);
+
+            // Without room for a session, the node can still look up the key.
+            var asksForKey = command.Prepared.Key is not null
+                && outcome is RequestOutcome<ClientSession>.Rejected { Cause: RejectionCause.LowDiskSpace or RejectionCause.LogFull };
+            if (command.Session is null && !asksForKey) command.EndUnsent(outcome);
             else channel.Send(command);
         });
 

@@ -35,7 +35,10 @@ internal interface ICommandChannel<in TCommand, TResult>
     Task<RequestOutcome<long>> ClaimStream(
         Payload.ClaimStream claim, ulong clusterIdentity, Deadline deadline, CancellationToken cancellationToken);
 
-    /// <summary>Makes one attempt of a command that has a session. It ends at the command's deadline, with an unknown outcome.</summary>
-    /// <remarks>Unless this throws, the command gets one call of <c>OnOutcome</c> or <c>OnFailure</c>: now, or on any thread.</remarks>
+    /// <summary>Makes one attempt of a command. It ends at the command's deadline, with an unknown outcome.</summary>
+    /// <remarks>
+    /// Unless this throws, the command gets one call of <c>OnOutcome</c> or <c>OnFailure</c>: now, or on any thread. A command without a
+    /// session is not proposed. It must have a key, whose earlier result it gets in a shortage.
+    /// </remarks>
     void Send(ClientCommand<TResult> command);
 }

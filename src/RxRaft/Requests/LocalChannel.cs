@@ -24,7 +24,8 @@ internal sealed class LocalChannel<TState, TCommand, TResult>(
         var prepared = PreparedCommand.Create(stateMachine, command, requests.Queue);
 
         // RxRaft's own commands are essential. An item of an outbox that could not be marked as done would be sent again.
-        if (requests == requests.Internal || EssentialScope.IsActive) prepared = prepared with { IsEssential = true };
+        if (requests == requests.Internal || (EssentialScope.IsActive && StateQuota.HasReserve(node.State)))
+            prepared = prepared with { IsEssential = true };
         return idempotencyKey is null ? prepared : prepared with { Key = new(idempotencyKey, CallStart: node.Now) };
     }
 
@@ -42,7 +43,8 @@ internal sealed class LocalChannel<TState, TCommand, TResult>(
     {
         if (gate.TryEnd(command, command.Prepared.IsEssential, command.Prepared.Key?.Text, requests)) return;
 
-        if (command.Prepared.FindMissingLevel(node.State, part) is null) Submit(command);
+        if (command.Session is null) command.OnOutcome(new RequestOutcome<TResult>.NotLeader(None));
+        else if (command.Prepared.FindMissingLevel(node.State, part) is null) Submit(command);
         else CheckLevelAndSubmit(command);
     }
 

@@ -25,6 +25,12 @@ internal sealed class CommandHandler<TState, TCommand, TResult>(
             return Task.CompletedTask;
         }
 
+        if (command.Session is null)
+        {
+            AnswerFromKey(command.Key.Text, target, cancellationToken);
+            return Task.CompletedTask;
+        }
+
         var prepared = (PreparedCommand)accepted;
         if (!IsOwn(command.Session) || prepared.FindMissingLevel(node.State, node.Part) is not null)
             return CheckAgainAndEnqueueAsync(command, prepared, target, cancellationToken);
@@ -64,6 +70,7 @@ internal sealed class CommandHandler<TState, TCommand, TResult>(
 
     private static string? FindMalformedField(Command command)
     {
+        if (command is { Session: null, Key.Text.Length: > 0 }) return null;
         if (command.Session is not { Id: > 0 }) return "the command has no session: open one first";
         if (command.FirstUnanswered == 0 || command.FirstUnanswered > command.Sequence || command.Sequence > long.MaxValue)
             return $"sequence is {command.Sequence} and first_unanswered {command.FirstUnanswered}: "
@@ -166,6 +173,18 @@ internal sealed class CommandHandler<TState, TCommand, TResult>(
         if (node.Shortages.TryEnd(attempt, prepared.IsEssential, command.Key?.Text, machine.Requests)) return;
 
         machine.Requests.Enqueue(attempt, new Payload.Command(request, command.FirstUnanswered, prepared.Bytes) { Key = key });
+    }
+
+    /// <summary>Serves a client that could open no session because of a shortage.</summary>
+    private void AnswerFromKey(string key, ReplyTarget target, CancellationToken cancellationToken)
+    {
+        var attempt = new RemoteCommand<TResult>(request: default, target, CreateReply)
+        {
+            Deadline = machine.Requests.CreateDeadline(),
+            CancellationToken = cancellationToken,
+        };
+        if (!node.Shortages.TryEnd(attempt, isEssential: true, key, machine.Requests))
+            target.Send(() => new() { Retry = $"{node.Id} has room for a session: open one first" });
     }
 
     private Reply CreateResult(TResult result)

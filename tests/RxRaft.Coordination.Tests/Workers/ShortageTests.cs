@@ -16,6 +16,7 @@ public sealed class ShortageTests : VirtualCluster
 
     private readonly Shop shop = new();
     private readonly List<string> starts = [];
+    private ICommand<Stock, int> handlerCommand = new Count();
     private int handlerCalls;
     private bool isReceiverUp = true;
 
@@ -34,6 +35,23 @@ public sealed class ShortageTests : VirtualCluster
 
         Assert.True(Cluster.IsRunning(active));
         Assert.Equal(["a"], starts);
+    }
+
+    [Fact]
+    public void Leader_stays_if_no_successor_could_keep_the_leases()
+    {
+        Start(RejectionCause.LowDiskSpace);
+        var active = AddReplica("a");
+        RunShort(RejectionCause.LowDiskSpace);
+        var leader = Leader;
+
+        Cluster.SetDiskSpace(Follower, DiskSpace.Critical);
+        Advance(3);
+        Cluster.SetDiskSpace(leader, DiskSpace.Critical);
+        Advance(40);
+
+        Assert.Equal((leader, true), (Leader, Cluster.IsRunning(active)));
+        Assert.Equal(RejectionCause.LowDiskSpace, Assert.Throws<RaftRequestException>(() => Propose(leader, new Clear())).Cause);
     }
 
     [Theory, MemberData(nameof(Causes))]
@@ -63,6 +81,36 @@ public sealed class ShortageTests : VirtualCluster
             Assert.Equal(first, Propose(caller, new Count(), "known"));
             Assert.Equal(cause, Assert.Throws<RaftRequestException>(() => Propose(caller, new Count(), "new")).Cause);
         }
+    }
+
+    [Fact]
+    public void Known_key_gets_its_earlier_result_when_there_is_no_room_for_a_session()
+    {
+        Start(RejectionCause.LowDiskSpace);
+        var first = Propose(Leader, new Count(), "known");
+        foreach (var node in Cluster.Nodes) Cluster.SetDiskSpace(node, DiskSpace.Critical);
+        Advance(3);
+
+        foreach (var caller in new object[] { Follower, AddReplica("a") })
+        {
+            Assert.Equal(first, Propose(caller, new Count(), "known"));
+            Assert.Equal(RejectionCause.LowDiskSpace, Assert.Throws<RaftRequestException>(() => Propose(caller, new Count(), "new")).Cause);
+        }
+    }
+
+    [Fact]
+    public void Handler_of_an_outbox_cannot_grow_a_full_state_without_end()
+    {
+        Start(RejectionCause.StateFull);
+        (isReceiverUp, handlerCommand) = (false, new Write(new('x', PageBytes)));
+        for (var mail = 0; mail < 100; mail++) Propose(Leader, new Send());
+        RunShort(RejectionCause.StateFull);
+
+        isReceiverUp = true;
+        Advance(70);
+
+        var pages = Call(Leader, (IRaftClient<Stock> stock) => stock.ReadStateAsync()).Pages.Count;
+        Assert.InRange(pages * PageBytes * sizeof(char), LimitBytes * 5 / 4, 2 * LimitBytes);
     }
 
     [Theory, MemberData(nameof(Causes))]
@@ -194,7 +242,7 @@ public sealed class ShortageTests : VirtualCluster
             if (!test.isReceiverUp) throw new TimeoutException();
 
             test.handlerCalls++;
-            await stock.ProposeAsync(new Count(), cancellationToken);
+            await stock.ProposeAsync(test.handlerCommand, cancellationToken);
         }
     }
 

@@ -76,6 +76,8 @@ internal static class LeaderPreference
 
     private static Option<NodeId> SelectTarget(NodeState state, Leader leader)
     {
+        if (!SpaceShortage.HasQuorumWithReserve(state, leader)) return None;
+
         var priority = state.Options.LeaderPriority;
         return leader.Health
             .Filter((node, _) => GetPriority(state, node) > priority && CanTakeOver(state, leader, node))

@@ -113,7 +113,13 @@ internal static class LeaderFitness
 
     private static bool MayTakeOver(NodeState state, Leader leader, NodeId follower) =>
         state.Configuration.IsVoter(follower) && !LeadershipTransfer.HasTriedRecently(state, leader, follower)
-        && SpaceShortage.HasRoomToLead(state, leader, follower) && leader.Followers[follower].Applied.Load != StateMachineLoad.Blocked;
+        && SpaceShortage.HasRoomToLead(state, leader, follower) && leader.Followers[follower].Applied.Load != StateMachineLoad.Blocked
+        && !StaysToKeepLeases(state, leader);
+
+    /// <summary>A leader that can append nothing still renews leases in its memory. Its successor would need the log for that.</summary>
+    private static bool StaysToKeepLeases(NodeState state, Leader leader) =>
+        GetImpairment(state) is Impairment.FullLog or Impairment.LowDiskSpace && state.StateMachine.Stall.IsNone
+        && !SpaceShortage.HasQuorumWithReserve(state, leader);
 
     private static bool IsFitter(NodeState state, Leader leader, Impairment impairment, NodeId node, ApplyProgress follower)
     {

@@ -62,6 +62,12 @@ internal static class SpaceShortage
     public static bool HasRoomToLead(NodeState state, Leader leader, NodeId follower) =>
         !IsUnfit(GetReported(leader, follower)) || IsWorse(GetOwn(state), GetReported(leader, follower));
 
+    /// <summary>Whether any leader could commit essential commands. Otherwise an election would end all leases.</summary>
+    public static bool HasQuorumWithReserve(NodeState state, Leader leader) => state.Configuration.GetQuorumValue(voter =>
+        voter == state.Self
+            ? !StopsAllCommands(GetOwn(state))
+            : !StopsAllCommands(GetReported(leader, voter)) && !IsSilent(state, leader, voter));
+
     /// <summary>Returns the shortage that the leader announces, as far as this node knows.</summary>
     public static Shortage GetOfCluster(NodeState state) =>
         state.Role is Leader leader ? GetAnnounced(state, leader) : state.Space.LeaderShortage;

@@ -18,7 +18,7 @@ public interface IOutboxHandler<T>
     /// Called only while the node holds the leader's lease, outside the thread pool, so it may block. Each call has a new scope of
     /// services. Up to <see cref="OutboxOptions.Concurrency"/> calls run at the same time. To give up an item that can never
     /// succeed, return before the token is cancelled. Until it returns, the commands that it proposes at this node are accepted although
-    /// a state or a log is full, or disk space is low.
+    /// a state or a log is full, or disk space is low. That ends at one and a half times the limit of the state.
     /// </remarks>
     Task HandleAsync(OutboxItem<T> item, long fencingToken, CancellationToken cancellationToken);
 }
