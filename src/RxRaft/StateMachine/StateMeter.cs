@@ -20,10 +20,13 @@ internal sealed class StateMeter<TState>(
     /// <summary>Pauses as multiples of the last walk, which limits the walks to 1 % and to 20 % of a processor.</summary>
     private const int LongPause = 100, ShortPause = 4;
 
-    /// <summary>The pause after a sample as a multiple of its duration, which limits the samples to 2 % of a processor.</summary>
+    /// <summary>The pause after a sample as a multiple of its duration, so that samples usually take 2 % of a processor.</summary>
     private const int SamplePause = 50;
 
     private static readonly TimeSpan MinLongPause = TimeSpan.FromSeconds(1), MinShortPause = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>One slow sample must not hide the growth of the next seconds.</summary>
+    private static readonly TimeSpan MaxSamplePause = TimeSpan.FromMilliseconds(500);
 
     private readonly Lock gate = new();
     private readonly SerialDisposable timer = new(), sampleTimer = new();
@@ -145,7 +148,8 @@ internal sealed class StateMeter<TState>(
         var end = clock.Elapsed;
         lock (gate)
         {
-            (nextSample, isSampling) = (end + Durations.Max(MinShortPause, SamplePause * (end - start)), false);
+            nextSample = end + Durations.Min(MaxSamplePause, Durations.Max(MinShortPause, SamplePause * (end - start)));
+            isSampling = false;
             if (hasChanged) maxGrowth += (long)uncounted;
             else if (isRunning) maxGrowthOfWalk += (long)uncounted;
             PredictSize();
