@@ -37,7 +37,7 @@ internal static class GroupBalancer
     {
         var member = group.State.Members[id];
         group.Evict(id, Revocation.NoWork);
-        foreach (var number in member.Owned) group.EndOwnership(number, hasDied: departure == Departure.Crash);
+        foreach (var number in member.Owned) group.EndOwnership(number, departure);
         group.SetMember(id, member: null);
 
         group.HasLostMember |= departure != Departure.Planned;

@@ -90,7 +90,7 @@ internal enum MemberStanding
     Unhealthy = 4,
 }
 
-/// <summary>Why a member is removed from its group.</summary>
+/// <summary>Why a member leaves its group, or gives up a partition.</summary>
 internal enum Departure
 {
     /// <summary>It has left on request.</summary>

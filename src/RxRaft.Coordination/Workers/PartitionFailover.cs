@@ -17,7 +17,7 @@ internal static class PartitionFailover
         var (number, record) = (report.Number, group.State.Records[report.Number]);
         if (report.IsReleased && record.Assignment!.Revocation is not null)
         {
-            group.EndOwnership(number, hasDied: false);
+            group.EndOwnership(number, Departure.Planned);
             return;
         }
 
@@ -79,8 +79,9 @@ internal static class PartitionFailover
 
     /// <summary>Releases a partition, and counts the deaths of its owners. Work that kills them may well report progress first.</summary>
     /// <remarks>A job counts for itself, because it knows whether it was running.</remarks>
-    public static void EndOwnership(this GroupEditor group, int number, bool hasDied)
+    public static void EndOwnership(this GroupEditor group, int number, Departure departure)
     {
+        var hasDied = departure == Departure.Crash;
         JobTable.LoseOwner(group.Table, group.Name, hasDied);
         var record = group.State.Records[number];
         var runTime = group.Now - record.RunsFrom;
@@ -91,7 +92,7 @@ internal static class PartitionFailover
             group.RecordInterruption(number, CrashLoop.Error);
         else if (hasStarted && hasDied)
             group.RecordDeath(number, record, runTime);
-        else if (hasStarted && !record.Deaths.IsEmpty && runTime >= record.DiedAfter)
+        else if (hasStarted && departure == Departure.Planned && !record.Deaths.IsEmpty && runTime >= record.DiedAfter)
             group.SetRecord(number, record with { Deaths = [], DiedAfter = default });
         group.Release(number);
     }

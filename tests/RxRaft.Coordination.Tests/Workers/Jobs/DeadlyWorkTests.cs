@@ -70,6 +70,21 @@ public sealed class DeadlyWorkTests
     }
 
     [Fact]
+    public void Outage_of_the_voters_does_not_end_a_crash_loop()
+    {
+        using var fleet = new WorkerFleet(nodes: 1);
+        var workers = "abcdef".ToDictionary(name => $"{name}", name => fleet.Add($"{name}", partitions: 1));
+        for (var death = 0; death < 4; death++)
+        {
+            if (death == 2) fleet.Cluster.Pause(fleet.Cluster.Nodes[0], TimeSpan.FromSeconds(6));
+            fleet.Kill(workers[fleet.Running.Single().Worker]);
+            fleet.Advance(death == 2 ? 22 : 11);
+        }
+
+        Assert.Empty(fleet.Running);
+    }
+
+    [Fact]
     public void Owners_that_die_six_minutes_apart_cause_neither_a_delay_nor_an_alarm()
     {
         using var fleet = new WorkerFleet { ReportsProgress = false };

@@ -115,8 +115,8 @@ internal sealed class Exports(Swarm swarm)
         servedAt = swarm.Now;
     }
 
-    /// <summary>A lease that expires across an election does not count as a crash: see reference/workers.md.</summary>
-    private bool IsExcused(TimeSpan death) => swarm.Elections.Any(at => at > death - Step && at < death + Lifetime + Step);
+    /// <summary>A death within a lifetime of an election may not count as a crash: see reference/workers.md.</summary>
+    private bool IsExcused(TimeSpan death) => swarm.Elections.Any(at => (at - death).Duration() < Lifetime + Step);
 
     /// <summary>As when it runs out of memory.</summary>
     private async Task DieAsync(SwarmProcess process)
