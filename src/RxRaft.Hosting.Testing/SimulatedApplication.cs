@@ -82,7 +82,7 @@ internal sealed class SimulatedApplication : IProcessEnvironment, IDisposable
     public void Dispose()
     {
         Process.Dispose();
-        Sockets.Crash();
+        Sockets.Kill();
         log.Dispose();
         meters?.Dispose();      // else listeners in the whole test process would measure the dead node for ever
     }

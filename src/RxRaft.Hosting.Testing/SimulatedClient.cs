@@ -44,7 +44,7 @@ public sealed class SimulatedClient
         application.Start(onExited: () => End("stopped"), kill: () => End("exited"));
     }
 
-    internal void Crash()
+    internal void PowerOff()
     {
         Hosts.Settle();
 

@@ -48,13 +48,13 @@ public static class SimulatedClients
     /// <summary>Returns whether the process of a client runs at the moment. One that is paused or shuts down does.</summary>
     public static bool IsRunning(this SimulatedCluster cluster, SimulatedClient client) => Check(cluster, client).IsRunning;
 
-    /// <summary>Crashes the machine of a client. None of its code runs again, and its connections are silent.</summary>
+    /// <summary>Cuts the power of a client's machine. None of its code runs again, and its connections are silent.</summary>
     /// <exception cref="InvalidOperationException">The client is not running.</exception>
-    public static void Crash(this SimulatedCluster cluster, SimulatedClient client) => Check(cluster, client).Crash();
+    public static void PowerOff(this SimulatedCluster cluster, SimulatedClient client) => Check(cluster, client).PowerOff();
 
-    /// <summary>Like <see cref="Crash"/>, but only the process ends: its machine closes its connections.</summary>
+    /// <summary>Like <see cref="PowerOff"/>, but only the process ends: its machine closes its connections.</summary>
     /// <exception cref="InvalidOperationException">The client is not running.</exception>
-    public static void Kill(this SimulatedCluster cluster, SimulatedClient client) => Check(cluster, client).Kill();
+    public static void KillProcess(this SimulatedCluster cluster, SimulatedClient client) => Check(cluster, client).Kill();
 
     /// <summary>Begins a client's graceful shutdown, as SIGTERM does. It has ended when <see cref="IsRunning"/> is false.</summary>
     /// <exception cref="InvalidOperationException">The client is not running.</exception>

@@ -43,7 +43,7 @@ internal sealed class SimulatedHost : INodeHost, INodeEnvironment
 
     public IScheduler Bind(IScheduler scheduler) => Application.Process.Bind(scheduler);
 
-    public void Start() => Application.Start(node.OnExited, kill: () => cluster.Kill(node.Id));
+    public void Start() => Application.Start(node.OnExited, kill: () => cluster.KillProcess(node.Id));
 
     public void Dispose() => Application.Dispose();
 

@@ -51,7 +51,7 @@ public sealed class AlertMetricsTests : JobScenario
         AddReplicas("a");
         RunNights(2, Fleet.Leader);
 
-        foreach (var node in Cluster.Nodes) Cluster.Kill(node);
+        foreach (var node in Cluster.Nodes) Cluster.KillProcess(node);
         foreach (var node in Cluster.Nodes) Cluster.Restart(node);
         for (var scrape = 0; scrape < 500; scrape++)
         {
@@ -69,7 +69,7 @@ public sealed class AlertMetricsTests : JobScenario
         Assert.All(Cluster.Nodes, node => Assert.Equal([0], Scrape(node, "rxraft.lease.expired")));
         Assert.Equal([1], Scrape(Fleet.Leader, "rxraft.lease.count"));
 
-        Cluster.Crash(client);
+        Cluster.PowerOff(client);
         Fleet.Advance(15);
 
         Assert.Equal(1, Cluster.Nodes.Sum(node => Scrape(node, "rxraft.lease.expired").Sum()));

@@ -52,7 +52,7 @@ public sealed class DatabaseGuideTests
     {
         var connection = swarm.Use(new SqliteConnection("Data Source=:memory:"));       // all processes share it
         var db = swarm.Use(CreateDatabase(connection));
-        swarm.Without(Faults.Default).With(Faults.Pause, Faults.Kill)             // without this line: all faults
+        swarm.Without(Faults.Default).With(Faults.Pause, Faults.KillProcess)             // without this line: all faults
             .WithNodes(services => services.AddRaft(section).AddWorkers())
             .WithClients(3, services => services
                 .AddDbContextFactory<ShopDb>(options => options.UseSqlite(connection))

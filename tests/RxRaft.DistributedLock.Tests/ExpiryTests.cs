@@ -21,7 +21,7 @@ public sealed class ExpiryTests
         cluster.Await(follower.ProposeAsync(new LockCommand.ForLeases(open)));
         _ = follower.ProposeAsync(new LockCommand.Acquire(new(Guid.Empty, 2), new("report", LockMode.Exclusive), Lease: 1, Waits: false));
         cluster.RunFor(TimeSpan.FromSeconds(3));
-        cluster.Kill(leader);
+        cluster.KillProcess(leader);
 
         cluster.RunFor(TimeSpan.FromSeconds(6.5));
         Assert.Single(follower.ReadStale().State.Requests);

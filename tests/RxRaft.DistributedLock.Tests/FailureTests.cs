@@ -138,10 +138,10 @@ public sealed class FailureTests
         // No process sends commands now. A node that restarts forgets how long ago the last one was.
         holder.Crash();
         group.Advance(leaderCrash);
-        group.Cluster.Crash(leader);
+        group.Cluster.PowerOff(leader);
         foreach (var follower in group.Cluster.RunningNodes.Where(_ => followersRestart))
         {
-            group.Cluster.Crash(follower);
+            group.Cluster.PowerOff(follower);
             group.Cluster.Restart(follower);
         }
 
@@ -157,7 +157,7 @@ public sealed class FailureTests
         var handle = group.Await(group.AddProcess().Acquire());
         group.Advance(2 + phase);
 
-        foreach (var node in group.Cluster.Nodes) group.Cluster.Crash(node);
+        foreach (var node in group.Cluster.Nodes) group.Cluster.PowerOff(node);
         group.Advance(7.2);
         foreach (var node in group.Cluster.Nodes) group.Cluster.Restart(node);
         group.Cluster.RunFor(Expiry * 2);
@@ -169,7 +169,7 @@ public sealed class FailureTests
     public void Tokens_follow_the_term_so_that_they_jump_with_it_after_a_restore()
     {
         using var group = new SimulatedLocks();
-        group.Cluster.Crash(group.Leader);
+        group.Cluster.PowerOff(group.Leader);
         group.Advance(2);
 
         var handle = group.Await(group.AddProcess().Acquire());

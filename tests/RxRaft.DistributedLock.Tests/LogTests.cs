@@ -76,9 +76,9 @@ public sealed class LogTests : IDisposable
         var client = AddClient("w1");
         foreach (var name in "abcdefg") cluster.Await(Acquire(client, $"{name}"));
 
-        cluster.Crash(client);
+        cluster.PowerOff(client);
         cluster.RunFor(Seconds(5));
-        if (leaderDiesToo) cluster.Crash((NodeId)cluster.Leader);
+        if (leaderDiesToo) cluster.PowerOff((NodeId)cluster.Leader);
         cluster.RunFor(2 * Expiry);
 
         Assert.EndsWith(": w1 (lock a, lock b, lock c, lock d, lock e and 2 more)", Assert.Single(Find("have died")));
@@ -91,7 +91,7 @@ public sealed class LogTests : IDisposable
         var handle = cluster.Await(Acquire(client, "invoices"));
         cluster.Await(cluster.Invoke(client, _ => handle.DisposeAsync().AsTask()));
 
-        cluster.Crash(client);
+        cluster.PowerOff(client);
         cluster.RunFor(2 * Expiry);
 
         Assert.Empty(Find("have died"));
@@ -106,7 +106,7 @@ public sealed class LogTests : IDisposable
         _ = cluster.Invoke(client, _ => group.RunWhileOwnerAsync((_, _) => Task.CompletedTask));
         cluster.RunFor(Seconds(5));
 
-        if (dies) cluster.Crash(client);
+        if (dies) cluster.PowerOff(client);
         else cluster.Stop(client);
         cluster.RunFor(2 * Expiry);
 

@@ -51,7 +51,7 @@ public sealed class OverloadTests : IDisposable
         var handle = cluster.Await(Invoke(place, AcquireAsync));
         SendBurst(place);
 
-        cluster.Crash(leader);
+        cluster.PowerOff(leader);
         cluster.RunFor(Seconds(15));
 
         Assert.False(handle.HandleLostToken.IsCancellationRequested);

@@ -68,7 +68,7 @@ public sealed class SimulatedHolderTests
         cluster.RunFor(Seconds(3));
         var before = GetLastIndex();
 
-        foreach (var voter in cluster.Nodes) cluster.Kill(voter);
+        foreach (var voter in cluster.Nodes) cluster.KillProcess(voter);
         cluster.RunFor(Seconds(4));
         foreach (var voter in cluster.Nodes) cluster.Restart(voter);
         cluster.RunFor(Seconds(10));
@@ -123,7 +123,7 @@ public sealed class SimulatedHolderTests
             Transcript.Describe(cluster, messages: true).Subscribe(lines.Add);
             var holder = cluster.AddClient("w1", Register);
             var first = cluster.Await(cluster.Invoke(holder, AcquireAsync));
-            cluster.Crash(holder);
+            cluster.PowerOff(holder);
             cluster.Restart(holder);
             var next = cluster.Await(cluster.Invoke(holder, AcquireAsync), 2 * Expiry);
             var table = cluster[cluster.Leader.Single()].GetPart(LockStateMachine.Part).ReadStale().State;
@@ -149,7 +149,7 @@ public sealed class SimulatedHolderTests
 
         void Restart(NodeId node)
         {
-            cluster.Kill(node);
+            cluster.KillProcess(node);
             cluster.Restart(node);
             cluster.RunFor(Seconds(3));
         }

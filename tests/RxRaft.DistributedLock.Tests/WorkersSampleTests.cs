@@ -75,7 +75,7 @@ public sealed class WorkersSampleTests : IDisposable
     [Fact]
     public void Queues_of_a_killed_worker_move_when_its_lease_expires()
     {
-        cluster.Kill(workerA);
+        cluster.KillProcess(workerA);
 
         cluster.RunFor(Lifetime / 2);
         Assert.Equal("A4 B4 C4", Shares);
@@ -154,8 +154,8 @@ public sealed class WorkersSampleTests : IDisposable
     [Fact]
     public void Work_stops_without_a_quorum_and_continues_with_one()
     {
-        cluster.Kill(new NodeId(1));
-        cluster.Kill(new NodeId(2));
+        cluster.KillProcess(new NodeId(1));
+        cluster.KillProcess(new NodeId(2));
         cluster.RunFor(Lifetime);
         Assert.Equal(0, CountJobsDuring(30 * Second));
 

@@ -195,7 +195,7 @@ public sealed class ComposingExamples : ReactiveTest, IDisposable
         var ledger = cluster.GetNode<Accounts>(cluster.Nodes.First(node => node != leader));
 
         var transfer = ledger.ProposeAsync(new Transfer("ada", "bob", 30));
-        cluster.Crash(leader);                                                  // before the command has arrived
+        cluster.PowerOff(leader);                                               // before the command has arrived
 
         Assert.Equal(70, cluster.Await(transfer));
         Assert.Equal(30, cluster.Await(ledger.ReadAsync(Ledger.Balance, "bob")));

@@ -43,7 +43,7 @@ public sealed class ImportExample
         using var cluster = new SimulatedCluster(options, new TestScheduler()).Start();
         cluster.RunFor(TimeSpan.FromSeconds(7));
 
-        cluster.Crash(cluster.Leaders[0]);
+        cluster.PowerOff(cluster.Leaders[0]);
         cluster.RunFor(TimeSpan.FromSeconds(40));
 
         var stock = cluster.GetNode<Stock>(cluster.Leaders[0]).ReadStale().State;

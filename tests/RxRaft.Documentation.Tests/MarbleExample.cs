@@ -15,7 +15,7 @@ public sealed class MarbleExample
         var scheduler = new TestScheduler();
         using var cluster = new SimulatedCluster(SimulatedClusterOptions.Create(nodes: 3, seed: 42), scheduler).Start();
         const long Second = TimeSpan.TicksPerSecond;
-        scheduler.ScheduleAbsolute(1 * Second, () => cluster.Crash(new NodeId(1)));
+        scheduler.ScheduleAbsolute(1 * Second, () => cluster.PowerOff(new NodeId(1)));
         scheduler.ScheduleAbsolute(3 * Second, cluster.Dispose);
 
         var leaders = scheduler.Start(

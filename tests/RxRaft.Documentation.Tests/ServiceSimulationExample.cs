@@ -23,7 +23,7 @@ public sealed class ServiceSimulationExample
 
         cluster.RunFor(TimeSpan.FromSeconds(25));
         var leader = cluster.Leader.Single();
-        cluster.Kill(leader);                                                   // its services die with it
+        cluster.KillProcess(leader);                                            // its services die with it
         cluster.RunFor(TimeSpan.FromSeconds(5));
         cluster.Restart(leader);                                                // with new services, on the same disk
         cluster.RunFor(TimeSpan.FromSeconds(10));

@@ -15,7 +15,7 @@ public sealed class SimulationExample
         cluster.Leadership.Subscribe(leadership => seen.Add($"{leadership}"));
 
         scheduler.AdvanceBy(TimeSpan.FromSeconds(1).Ticks);
-        cluster.Crash(cluster.Leader.Single());
+        cluster.PowerOff(cluster.Leader.Single());
         scheduler.AdvanceBy(TimeSpan.FromSeconds(1).Ticks);
         Assert.Equal(["no leader in T0", "S1 leads T1", "no leader in T1", "S3 leads T2"], seen);
         // end-snippet

@@ -38,7 +38,7 @@ public sealed class SimulationExamples
 
         var balance = cluster.GetNode<ImmutableDictionary<string, long>, Deposit, long>(follower)
             .ProposeAsync(new Deposit("ada", 100));                             // time stands still until Await
-        cluster.Crash(leader);
+        cluster.PowerOff(leader);
 
         Assert.Equal(100, cluster.Await(balance));
     }

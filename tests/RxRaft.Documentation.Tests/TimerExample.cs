@@ -15,7 +15,7 @@ public sealed class TimerExample
         _ = GetLeader().ProposeAsync(new HoldSeat("A1"));
         cluster.RunFor(TimeSpan.FromSeconds(1));
 
-        cluster.Crash(GetLeader().Id);
+        cluster.PowerOff(GetLeader().Id);
         cluster.RunFor(TimeSpan.FromSeconds(28));
         Assert.Single(GetLeader().ReadStale().State.BySeat);
         cluster.RunFor(TimeSpan.FromSeconds(2));

@@ -55,7 +55,7 @@ public sealed class ServiceLifetimeTests
         var first = test.Run(5).Cluster.Leader.Single();
         var countBefore = test.Notes.Count;
 
-        test.Cluster.Kill(first);
+        test.Cluster.KillProcess(first);
         var second = test.Advance(5).Cluster.Leader.Single();
 
         Assert.Equal([first], test.Notes.Take(countBefore).Select(note => note.Node).Distinct());
@@ -73,8 +73,8 @@ public sealed class ServiceLifetimeTests
         Assert.Equal(["interval", "periodic", "state", "timer"], test.Texts.Distinct().Order());
         test.Notes.Clear();
 
-        if (isKilled) test.Cluster.Kill(S1);
-        else test.Cluster.Crash(S1);
+        if (isKilled) test.Cluster.KillProcess(S1);
+        else test.Cluster.PowerOff(S1);
         shared.SetResult();
         test.Advance(20);
         GC.Collect();
@@ -121,7 +121,7 @@ public sealed class ServiceLifetimeTests
         var meters = test.Cluster.Invoke(S1, services => services.GetRequiredService<IMeterFactory>());
         Assert.NotEqual(0, CountInstruments());
 
-        test.Cluster.Kill(S1);
+        test.Cluster.KillProcess(S1);
 
         Assert.Equal(0, CountInstruments());
 
@@ -142,7 +142,7 @@ public sealed class ServiceLifetimeTests
             service.Note($"{await service.Node.ProposeAsync(1)}"));
         var before = test.Run(3).Cluster.Invoke(S1, services => services.GetRequiredService<object>());
 
-        test.Cluster.Kill(S1);
+        test.Cluster.KillProcess(S1);
         var after = test.Run(5).Cluster.Invoke(S1, services => services.GetRequiredService<object>());
 
         Assert.NotSame(before, after);
@@ -220,7 +220,7 @@ public sealed class ServiceLifetimeTests
     {
         using var test = new ServiceCluster(nodes: 1, register: services => services.AddHostedService<SlowStart>());
 
-        test.Run(0.5).Cluster.Kill(S1);
+        test.Run(0.5).Cluster.KillProcess(S1);
         Assert.True(test.Advance(5).Cluster.Leader.IsNone);
         Assert.Equal(S1, test.Run(5).Cluster.Leader);
     }

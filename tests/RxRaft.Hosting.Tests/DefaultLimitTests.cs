@@ -48,7 +48,7 @@ public sealed class DefaultLimitTests : IDisposable
         foreach (var node in cluster.Nodes)
         {
             Assert.IsType<RequestOutcome.Done>(cluster.Await(cluster[node].Operators.TryTakeSnapshot()));
-            cluster.Kill(node);
+            cluster.KillProcess(node);
             cluster.Restart(node);
             cluster.RunFor(5 * Second);
         }

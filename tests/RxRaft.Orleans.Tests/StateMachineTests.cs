@@ -40,7 +40,7 @@ public sealed class StateMachineTests
         var inserts = cluster.RunningNodes.Where(node => node != leader).Select(node => cluster
             .GetNode<OrleansState, OrleansCommand, Answer<bool>>(node)
             .ProposeAsync(new WriteSilo("c", MembershipTableTests.CreateEntry((int)node.Value).ToRow(), null, 1, "0"))).ToList();
-        cluster.Crash(leader);
+        cluster.PowerOff(leader);
 
         Assert.Single(inserts.ConvertAll(insert => cluster.Await(insert, TimeSpan.FromSeconds(10))), answer => answer.Value);
     }

@@ -37,7 +37,7 @@ public sealed class ShopTests : IDisposable
     public void Unpaid_order_expires_on_time_although_the_leader_is_killed()
     {
         Propose(new Place(Id, "tea", 10 * Second));
-        cluster.Kill(Leader);
+        cluster.KillProcess(Leader);
 
         cluster.RunFor(9.8 * Second);
         Assert.Equal(Status.Unpaid, Status);
@@ -71,7 +71,7 @@ public sealed class ShopTests : IDisposable
     public void Order_cannot_be_paid_after_an_outage_that_has_passed_its_deadline()
     {
         Propose(new Place(Id, "tea", 5 * Second));
-        foreach (var node in cluster.Nodes) cluster.Kill(node);
+        foreach (var node in cluster.Nodes) cluster.KillProcess(node);
         cluster.RunFor(TimeSpan.FromHours(1));
         foreach (var node in cluster.Nodes) cluster.Restart(node);
         cluster.TryRunUntil(_ => cluster.Leaders.Count > 0, 10 * Second);
@@ -87,7 +87,7 @@ public sealed class ShopTests : IDisposable
         mailServer.IsDown = true;
         Propose(new Place(Id, "tea", Second));
         cluster.RunFor(3 * Second);
-        cluster.Kill(Leader);
+        cluster.KillProcess(Leader);
         mailServer.IsDown = false;
 
         cluster.RunFor(10 * Second);

@@ -43,7 +43,7 @@ public class VirtualCluster<TState, TCommand, TResult> : VirtualCluster
     /// <param name="version">By default it keeps its state machine.</param>
     public RaftNode<TState, TCommand, TResult> Start(NodeId node, IStateMachine<TState, TCommand, TResult>? version = null)
     {
-        if (Cluster.IsRunning(node)) Cluster.Crash(node);
+        if (Cluster.IsRunning(node)) Cluster.PowerOff(node);
         if (version is not null) Cluster.SetStateMachine(node, version);
         Cluster.Restart(node);
         return this[node];

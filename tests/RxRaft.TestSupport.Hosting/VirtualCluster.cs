@@ -58,7 +58,7 @@ public class VirtualCluster : IDisposable
         foreach (var node in nodes)
         {
             programs[node] = program;
-            if (Cluster.IsRunning(node)) Cluster.Kill(node);
+            if (Cluster.IsRunning(node)) Cluster.KillProcess(node);
             Cluster.Restart(node);
             Advance(5);
         }
@@ -176,7 +176,7 @@ public class VirtualCluster : IDisposable
 
     private void RestartCluster(Action whileDown)
     {
-        foreach (var node in Cluster.Nodes) Cluster.Crash(node);
+        foreach (var node in Cluster.Nodes) Cluster.PowerOff(node);
         whileDown();
         Cluster.Start();
         Advance(10);

@@ -29,7 +29,7 @@ public sealed class ElectionMarbleTests : ReactiveTest, IDisposable
     [Fact]
     public void Crashed_leader_is_replaced_after_an_election_timeout()
     {
-        At(1000, () => cluster.Crash(S1));
+        At(1000, () => cluster.PowerOff(S1));
 
         Run().AssertEqual(
             NoLeader(10, term: 0),
@@ -41,7 +41,7 @@ public sealed class ElectionMarbleTests : ReactiveTest, IDisposable
     [Fact]
     public void Killed_leader_is_replaced_at_once_because_it_refuses_connections()
     {
-        At(1000, () => cluster.Kill(S1));
+        At(1000, () => cluster.KillProcess(S1));
 
         Run().AssertEqual(
             NoLeader(10, term: 0),
@@ -87,8 +87,8 @@ public sealed class ElectionMarbleTests : ReactiveTest, IDisposable
     [Fact]
     public void Leader_without_a_quorum_steps_down_until_a_follower_restarts()
     {
-        At(1000, () => cluster.Crash(S2));
-        At(1000, () => cluster.Crash(S3));
+        At(1000, () => cluster.PowerOff(S2));
+        At(1000, () => cluster.PowerOff(S3));
         At(2000, () => cluster.Restart(S2));
 
         Run().AssertEqual(
@@ -101,7 +101,7 @@ public sealed class ElectionMarbleTests : ReactiveTest, IDisposable
     [Fact]
     public void Terms_continue_after_a_restart_of_all_nodes()
     {
-        foreach (var node in cluster.Nodes) At(1000, () => cluster.Crash(node));
+        foreach (var node in cluster.Nodes) At(1000, () => cluster.PowerOff(node));
         At(2000, () => cluster.Start());
 
         Run().AssertEqual(
@@ -115,7 +115,7 @@ public sealed class ElectionMarbleTests : ReactiveTest, IDisposable
     public void Late_observer_gets_the_current_leader_and_the_exact_times_of_a_crash_and_the_end()
     {
         cluster.Start();
-        At(1500, () => cluster.Crash(S1));
+        At(1500, () => cluster.PowerOff(S1));
         At(1600, cluster.Dispose);
 
         var leadership = scheduler.Start(() => cluster.Leadership, created: 0, subscribed: Ticks(1000), disposed: Ticks(2000));

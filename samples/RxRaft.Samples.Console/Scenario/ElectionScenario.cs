@@ -45,7 +45,7 @@ internal static class ElectionScenario
             Act: context =>
             {
                 context.IsolatedNodes = context.NodesExcept(context.SecondLeader, context.FirstLeader).Take(2).Strict();
-                context.Cluster.Crash(context.SecondLeader);
+                context.Cluster.PowerOff(context.SecondLeader);
                 context.IsolatedNodes.Iter(context.Cluster.Network.IsolateNode);
             },
             DescribeExpectation: context => $"there is no leader, and the term is still {context.SecondTerm}: "

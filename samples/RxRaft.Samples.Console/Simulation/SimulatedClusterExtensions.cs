@@ -19,7 +19,7 @@ internal static class SimulatedClusterExtensions
 
     public static void CrashIfRunning(this SimulatedCluster cluster, NodeId node)
     {
-        if (cluster.IsRunning(node)) cluster.Crash(node);
+        if (cluster.IsRunning(node)) cluster.PowerOff(node);
     }
 
     public static void RestartIfCrashed(this SimulatedCluster cluster, NodeId node)

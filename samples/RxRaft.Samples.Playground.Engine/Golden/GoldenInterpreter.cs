@@ -52,7 +52,7 @@ internal sealed class GoldenInterpreter(
         "cluster" => CreateCluster(GoldenOptions.ReadCluster(command)),
         "storage" => InitializeStorage(ReadNode(command), GoldenOptions.ReadStorage(command)),
         "start" => ForEachNode(command, Start, Cluster.IsRunning, "is already running"),
-        "crash" => ForEachNode(command, Cluster.Crash, node => !Cluster.IsRunning(node), "is not running"),
+        "crash" => ForEachNode(command, Cluster.PowerOff, node => !Cluster.IsRunning(node), "is not running"),
         "wipe" => ForEachNode(command, Cluster.WipeStorage, Cluster.IsRunning, "is running"),
         "pause" => ForEachNode(command, node => Cluster.Pause(node, EndlessPause), node => !Cluster.IsRunning(node), "is not running"),
         "resume" => ForEachNode(command, node => Cluster.Pause(node, TimeSpan.Zero), node => !Cluster.IsPaused(node), "is not paused"),

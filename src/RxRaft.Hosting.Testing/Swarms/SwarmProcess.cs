@@ -118,7 +118,7 @@ public sealed class SwarmProcess
         !IsRunning ? null : client?.Application ?? ((SimulatedHost?)Cluster.GetHost(Node))?.Application;
 
     /// <summary>Kills it, if it runs. The supervisor starts it again. Its own code continues until it waits.</summary>
-    public void Kill() => End(Cluster.Kill, Cluster.Kill);
+    public void Kill() => End(Cluster.KillProcess, Cluster.KillProcess);
 
     /// <summary>Returns the <see cref="Name"/>.</summary>
     public override string ToString() => Name;
@@ -190,7 +190,7 @@ public sealed class SwarmProcess
         Application!.Stop();
     }
 
-    internal void Crash() => End(Cluster.Crash, Cluster.Crash);
+    internal void PowerOff() => End(Cluster.PowerOff, Cluster.PowerOff);
 
     /// <summary>Replaces a current pause, so zero ends it.</summary>
     internal void Pause(TimeSpan duration)

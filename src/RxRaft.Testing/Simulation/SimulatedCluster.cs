@@ -174,17 +174,17 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     /// <summary>Starts a node that is not running, for the first time or again, from its durable state.</summary>
     public void Restart(NodeId node) => nodesById[node].Start(Hosts);
 
-    /// <summary>Crashes the machine of a running node. It loses everything that is not durable, and is silent.</summary>
-    public void Crash(NodeId node)
+    /// <summary>Cuts the power of a running node's machine. The node loses everything that is not durable, and is silent.</summary>
+    public void PowerOff(NodeId node)
     {
         Hosts?.Settle();
         nodesById[node].Crash();
     }
 
-    /// <summary>Like <see cref="Crash"/>, but only the process ends: its machine refuses the connections that reach it.</summary>
-    public void Kill(NodeId node)
+    /// <summary>Like <see cref="PowerOff"/>, but only the process ends: its machine refuses the connections that reach it.</summary>
+    public void KillProcess(NodeId node)
     {
-        Crash(node);
+        PowerOff(node);
         RefuseConnectionsTo(node);
         Hosts?.OnKilled(node);
     }
@@ -395,7 +395,7 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     /// <summary>Crashes a node if it runs, makes a change, and starts the node.</summary>
     internal void Redeploy(NodeId node, Action change)
     {
-        if (IsRunning(node)) Crash(node);
+        if (IsRunning(node)) PowerOff(node);
         change();
         Restart(node);
     }

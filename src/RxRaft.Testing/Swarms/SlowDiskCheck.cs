@@ -14,7 +14,7 @@ internal sealed class SlowDiskCheck(SimulatedCluster cluster)
         var old = cluster.GetState(oldLeader);
         var latency = 1.5 * old.Options.MaxElectionTimeout;
         cluster.Nodes.Iter(node => cluster.SlowDownStorage(node, latency));
-        cluster.Crash(oldLeader);
+        cluster.PowerOff(oldLeader);
         if (!CanElectWithout(old)) cluster.Restart(oldLeader);
 
         var limit = 100 * latency;

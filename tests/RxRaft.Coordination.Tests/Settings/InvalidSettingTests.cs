@@ -163,7 +163,7 @@ public sealed class InvalidSettingTests : IDisposable
     public void Local_switch_starts_a_process_without_the_settings_and_without_a_quorum()
     {
         Cluster.Set(MaxItems, "10");
-        Cluster.Cluster.Nodes.ToList().ForEach(Cluster.Cluster.Kill);
+        Cluster.Cluster.Nodes.ToList().ForEach(Cluster.Cluster.KillProcess);
 
         var client = Cluster.AddClient("web", (services, _) => OrderLimits.Bind(services), file: ["RaftSettings:Ignore=true"]);
 
@@ -177,7 +177,7 @@ public sealed class InvalidSettingTests : IDisposable
     {
         Cluster.Set(MaxItems, "10");
         var lost = Cluster.Cluster.Nodes.Take(lostNodes).ToList();
-        lost.ForEach(Cluster.Cluster.Kill);
+        lost.ForEach(Cluster.Cluster.KillProcess);
         Cluster.Advance(5);
 
         var client = Cluster.AddClient("web", (services, _) => OrderLimits.Bind(services), startTimeout: TimeSpan.FromSeconds(5));

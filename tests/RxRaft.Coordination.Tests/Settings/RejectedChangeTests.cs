@@ -78,7 +78,7 @@ public sealed class RejectedChangeTests : IDisposable
         largestCount = 100;
         var old = AddClient("old");
         cluster.Set(MaxItems, "500");
-        cluster.Cluster.Kill(old);
+        cluster.Cluster.KillProcess(old);
         cluster.Set(MaxPrice, "99");
 
         var web = cluster.AddClient("web", (services, _) =>
@@ -97,7 +97,7 @@ public sealed class RejectedChangeTests : IDisposable
         cluster.Set(MaxItems, "20");
         cluster.Set(MaxItems, "500");
         largestCount = 100;
-        cluster.Cluster.Nodes.ToList().ForEach(cluster.Cluster.Kill);
+        cluster.Cluster.Nodes.ToList().ForEach(cluster.Cluster.KillProcess);
         var web = AddClient("web", startTimeout: TimeSpan.FromSeconds(1));
         cluster.Advance(5);
 
@@ -167,7 +167,7 @@ public sealed class RejectedChangeTests : IDisposable
     {
         var web = AddClient("web");
         cluster.Set(MaxItems, Typo);
-        cluster.Cluster.Kill(web);
+        cluster.Cluster.KillProcess(web);
 
         Assert.Null(ChangeAndWait(new SettingsChange().Set(MaxItems, Typo)));
         Assert.Null(ChangeAndWait(new SettingsChange().Set(MaxPrice, "99")));

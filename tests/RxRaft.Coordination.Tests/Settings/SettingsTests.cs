@@ -202,7 +202,7 @@ public abstract class SettingsTests : IDisposable
     private List<NodeId> KillOtherNodes()
     {
         var others = test.Cluster.Nodes.Where(node => !process.Equals(node)).Take(2).ToList();
-        others.ForEach(test.Cluster.Kill);
+        others.ForEach(test.Cluster.KillProcess);
         return others;
     }
 
@@ -210,12 +210,12 @@ public abstract class SettingsTests : IDisposable
     {
         if (process is NodeId node)
         {
-            test.Cluster.Kill(node);
+            test.Cluster.KillProcess(node);
             test.Cluster.Restart(node);
             return;
         }
 
-        test.Cluster.Kill((SimulatedClient)process);
+        test.Cluster.KillProcess((SimulatedClient)process);
         test.Cluster.Restart((SimulatedClient)process);
     }
 

@@ -30,7 +30,7 @@ public sealed class ShortageTests : VirtualCluster
         AddReplica("b");
 
         RunShort(cause);
-        Cluster.Crash(Leader);
+        Cluster.PowerOff(Leader);
         Advance(40);
 
         Assert.True(Cluster.IsRunning(active));
@@ -62,7 +62,7 @@ public sealed class ShortageTests : VirtualCluster
         RunShort(cause);
 
         AddReplica("b");
-        Cluster.Kill(active);
+        Cluster.KillProcess(active);
         Advance(12);
 
         Assert.Equal(["a", "b"], starts);

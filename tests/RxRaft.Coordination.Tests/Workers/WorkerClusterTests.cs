@@ -79,7 +79,7 @@ public sealed class WorkerClusterTests
         using var test = new VirtualCluster(WorkerTests.AddNode);
         var dead = AddWorker(test, "a");
         test.Advance(2);
-        test.Cluster.Crash(dead);
+        test.Cluster.PowerOff(dead);
 
         for (var elections = 0; elections < 9; elections++)
         {
@@ -114,7 +114,7 @@ public sealed class WorkerClusterTests
         test.Advance(2);
         var before = GetOwners();
 
-        foreach (var node in test.Cluster.Nodes) test.Cluster.Kill(node);
+        foreach (var node in test.Cluster.Nodes) test.Cluster.KillProcess(node);
         test.Advance(6);
         Assert.Empty(running);
         foreach (var node in test.Cluster.Nodes) test.Cluster.Restart(node);

@@ -61,7 +61,7 @@ internal sealed class WorkerFleet : VirtualCluster
 
     public void Kill(SimulatedClient worker)
     {
-        Cluster.Kill(worker);
+        Cluster.KillProcess(worker);
         Running.RemoveAll(run => run.Worker == worker.Name);
     }
 

@@ -95,7 +95,7 @@ public abstract class WorkerTests : IDisposable
         StartBoth();
         test.Advance(2);
 
-        Cluster.Crash(test.Leader);
+        Cluster.PowerOff(test.Leader);
 
         Expect("aabb", after: 6);
         Assert.Equal(6, started.Count);

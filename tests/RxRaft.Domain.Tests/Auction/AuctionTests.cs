@@ -31,7 +31,7 @@ public sealed class AuctionTests
         var outcomes = new List<Either<Refusal, Leading>>();
         using var preparing = house.ProposeInOrder(commands).Subscribe();
         using var bidding = house.ProposeInOrder(bids).Subscribe(outcomes.Add);
-        scheduler.ScheduleAbsolute(21 * Second, () => cluster.Crash(cluster.Leader.Single()));
+        scheduler.ScheduleAbsolute(21 * Second, () => cluster.PowerOff(cluster.Leader.Single()));
         scheduler.ScheduleAbsolute(61 * Second, () =>
         {
             preparing.Dispose();

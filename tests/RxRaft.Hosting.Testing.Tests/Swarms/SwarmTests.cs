@@ -26,7 +26,8 @@ public sealed class SwarmTests
         static List<string> Trace(ulong seed)
         {
             List<string> lines = [];
-            Swarm.Evaluate(seed, swarm => swarm.WithCounter().WithRequests(IncrementAsync).With(Faults.Kill, Faults.Pause), lines.Add);
+            Swarm.Evaluate(
+                seed, swarm => swarm.WithCounter().WithRequests(IncrementAsync).With(Faults.KillProcess, Faults.Pause), lines.Add);
             return lines;
         }
     }

@@ -103,14 +103,15 @@ public sealed class WorkTests
             unfinished++;
             await Task.Yield();
             unfinished--;
-        }).With(Faults.Kill));
+        }).With(Faults.KillProcess));
 
         Assert.InRange(unfinished, 1, report.Work.Single().Faults["kill"]);
     }
 
     [Fact]
     public void Fault_without_a_targeted_weight_comes_only_at_random_times() => Assert.Empty(
-        Swarm.Run(seed: 1, swarm => WithJob(swarm, _ => Task.CompletedTask).With(Faults.Kill with { TargetedWeight = 0 })).Work[0].Faults);
+        Swarm.Run(seed: 1, swarm => WithJob(swarm, _ => Task.CompletedTask).With(Faults.KillProcess with { TargetedWeight = 0 }))
+            .Work[0].Faults);
 
     [Fact]
     public void Order_of_processes_at_a_yield_varies()
@@ -138,7 +139,7 @@ public sealed class WorkTests
     [Fact]
     [Trait(Category.Name, Category.Slow)]
     public void Long_seed_repeats_its_faults_for_an_hour() => Swarm.Run(seed: 63, swarm =>
-        swarm.WithCounter().With(Faults.Kill)
+        swarm.WithCounter().With(Faults.KillProcess)
             .Sometimes("a late fault", () => swarm.Incidents is [.., { EndedAt.TotalHours: >= 1 and < 3 }]));
 
     [Fact]

@@ -123,7 +123,7 @@ public sealed class VirtualTimeTests
         static List<string> RecordRun(ulong seed)
         {
             using var test = new ServiceCluster(Work, Work, seed: seed, maxClockDrift: 0.02);
-            test.Run(4).Cluster.Kill(test.Cluster.Leader.Single());
+            test.Run(4).Cluster.KillProcess(test.Cluster.Leader.Single());
             test.Advance(3).Run(2).Cluster.Stop(test.Cluster.Leader.Single());
             test.Advance(2);
             return [.. test.Lines, .. test.Notes.Select(note => $"{note}")];
@@ -198,7 +198,7 @@ public sealed class VirtualTimeTests
     {
         var shared = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using var test = new ServiceCluster(nodes: 1, background: async _ => await shared.Task.ConfigureAwait(false));
-        test.Run(1).Cluster.Kill(S1);
+        test.Run(1).Cluster.KillProcess(S1);
 
         shared.SetResult();
 

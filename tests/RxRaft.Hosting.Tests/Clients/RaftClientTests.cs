@@ -344,7 +344,7 @@ public sealed class RaftClientTests
         var cluster = new VirtualServingCluster(2);
         var client = cluster.Connect(options => options with { RequestTimeout = TimeSpan.FromSeconds(1) });
         cluster.Run(client.ProposeAsync(new Put("x", "1")));
-        cluster.Members.Single(member => !member.IsLeader).Process.Crash();
+        cluster.Members.Single(member => !member.IsLeader).Process.Kill();
 
         Assert.Equal("1", cluster.Run(client.ReadStaleAsync(GetValue, "x")).Result);
         var read = client.ReadAsync(GetValue, "x");

@@ -28,7 +28,7 @@ public sealed class ClientHealthTests : IDisposable
     [Fact]
     public void Client_stays_in_its_load_balancer_while_the_cluster_is_down()
     {
-        foreach (var node in Cluster.Nodes) Cluster.Kill(node);
+        foreach (var node in Cluster.Nodes) Cluster.KillProcess(node);
         test.Advance(5);
 
         AssertDegraded("no leader is known");

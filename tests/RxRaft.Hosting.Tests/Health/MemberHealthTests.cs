@@ -24,8 +24,8 @@ public sealed class MemberHealthTests : IDisposable
     {
         Start(nodes: 5);
         AssertTolerance(2, HealthStatus.Healthy, S1, S2, S3, S4, S5);
-        cluster.Crash(S4);
-        cluster.Crash(S5);
+        cluster.PowerOff(S4);
+        cluster.PowerOff(S5);
 
         Assert.Contains("S4 does not answer, S5 does not answer", FindObstacle(S2));        // at once
         cluster.RunFor(Second);
@@ -91,7 +91,7 @@ public sealed class MemberHealthTests : IDisposable
         if (problem == "is behind") dropsEntriesAtS3 = true;
         if (problem == "is rejected")
         {
-            cluster.Crash(S3);
+            cluster.PowerOff(S3);
             cluster.RestoreStorage(S3, StorageBackup.Blank);
             cluster.Restart(S3);
         }
@@ -170,7 +170,7 @@ public sealed class MemberHealthTests : IDisposable
     public void Rolling_restart_with_the_check_ends_healthy_although_a_voter_is_down_meanwhile()
     {
         Start(nodes: 5);
-        cluster.Crash(S5);
+        cluster.PowerOff(S5);
         foreach (var node in Seq(S4, S3, S2, S1))
         {
             var asked = node == S1 ? S2 : S1;
@@ -190,7 +190,7 @@ public sealed class MemberHealthTests : IDisposable
     public void New_leader_keeps_the_assessment_of_the_old_one()
     {
         Start(nodes: 5);
-        cluster.Crash(S5);
+        cluster.PowerOff(S5);
         cluster.RunFor(Second);
         _ = cluster[S1].Operators.TryTransferLeadership(S2);
 
@@ -202,7 +202,7 @@ public sealed class MemberHealthTests : IDisposable
     public void Shutdown_transfers_to_the_running_voter_with_the_highest_priority()
     {
         Start(nodes: 5, getPriority: node => node == S1 ? 9 : (int)node.Value);
-        cluster.Crash(S5);
+        cluster.PowerOff(S5);
         cluster.RunFor(0.25 * Second);
         var start = cluster.Now;
 
@@ -236,11 +236,11 @@ public sealed class MemberHealthTests : IDisposable
     private void StartTransferThatFails()
     {
         Start(nodes: 3, getPriority: node => node == S2 ? 1 : node == S1 ? 2 : 3, choosesLeader: false);
-        cluster.Crash(S3);
+        cluster.PowerOff(S3);
         cluster.RunUntil(_ => cluster.Leader == S1, 3 * Second);
         cluster.Restart(S3);
         cluster.RunUntil(_ => cluster.GetState(S1).Preference.Target.IsSome, 5 * Second);
-        cluster.Crash(S3);
+        cluster.PowerOff(S3);
     }
 
     /// <summary>Starts the nodes, and makes S1 the leader.</summary>

@@ -73,7 +73,7 @@ public sealed class OutboxDrainTests
     {
         using var post = Create(delivery => delivery.Sleep(0.4)).Add(Backlog).Run(0.5);
         var (old, dead) = (post.LeaderNode, post.Follower);
-        post.Cluster.Kill(dead);
+        post.Cluster.KillProcess(dead);
         _ = old.Operators.TryTransferLeadership(dead);
         Assert.InRange(post.Run(4).Deliveries.Count, 64, 150);
 
@@ -110,7 +110,7 @@ public sealed class OutboxDrainTests
                 break;
             case HandOver.PreferredLeader:
                 preferred = post.Follower;
-                post.Cluster.Kill(preferred);
+                post.Cluster.KillProcess(preferred);
                 post.Cluster.Restart(preferred);
                 break;
         }

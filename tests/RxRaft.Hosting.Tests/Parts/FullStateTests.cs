@@ -109,7 +109,7 @@ public sealed class FullStateTests : IDisposable
         Resize(20);
         Assert.Equal(21, Resize(21, small));
 
-        test.Cluster.Kill(test.Cluster.Nodes.Single(node => node != small && node != test.Leader));
+        test.Cluster.KillProcess(test.Cluster.Nodes.Single(node => node != small && node != test.Leader));
         test.Advance(5);
 
         AssertRefused(test.Leader);

@@ -67,7 +67,7 @@ public sealed class PartTests
 
         Add(test, process, 1);
         Write(test, process, "a");
-        test.Cluster.Kill(test.Leader);
+        test.Cluster.KillProcess(test.Leader);
         Add(test, process, 2);
         Write(test, process, "b");
         test.Advance(5);

@@ -141,7 +141,7 @@ public sealed class UpgradeTests : IDisposable
     {
         test.Deploy(Release(level: 2, limit: 1), S1, S2, S3);
         var down = test.Follower;
-        test.Cluster.Kill(down);
+        test.Cluster.KillProcess(down);
 
         AssertCannotFinish("not all members are ready");
         test.Deploy(Release(level: 2, limit: 1), down);

@@ -48,7 +48,7 @@ public sealed class LiveQueryClusterTests : WalletCluster
 
         void Restart(NodeId node, int downtime = 0)
         {
-            Cluster.Kill(node);
+            Cluster.KillProcess(node);
             Advance(downtime);
             Cluster.Restart(node);
             Advance(3);
@@ -178,7 +178,7 @@ public sealed class LiveQueryClusterTests : WalletCluster
         var all = Use(wallets => Collect(Enumerable.Range(0, 5_000).Select(id => wallets.Observe(WalletMachine.Keyed, id % 2)).Merge()));
         Advance(3);
 
-        Cluster.Kill(Leader);
+        Cluster.KillProcess(Leader);
         Propose(new Move(0, 1));
         Advance(3);
 
@@ -193,7 +193,7 @@ public sealed class LiveQueryClusterTests : WalletCluster
         var values = Observe(WalletMachine.Plain, 1);
         var others = Cluster.Nodes.Where(node => node != Leader)
             .Select(node => Enumerable.Repeat(GetNode(node).States, 600).Merge().Subscribe()).ToList();
-        Cluster.Kill(Leader);
+        Cluster.KillProcess(Leader);
         Propose(new Pay(1));
         var refused = Use(wallets => Collect(wallets.Observe(WalletMachine.Plain, 3).Materialize()));
         Advance(1);

@@ -30,7 +30,7 @@ public sealed class ViewTests : WalletCluster
         RunFaults();
 
         // Only a restore may go back, so the record begins anew.
-        foreach (var node in Cluster.Nodes) Cluster.Crash(node);
+        foreach (var node in Cluster.Nodes) Cluster.PowerOff(node);
         states.Clear();
         views.ForEach(view => view.Seen.Clear());
         var restored = NewCluster.Create(
@@ -47,7 +47,7 @@ public sealed class ViewTests : WalletCluster
             foreach (var isFailover in new[] { true, false })
             {
                 var victim = Leader;
-                if (isFailover) Cluster.Schedule(TimeSpan.FromMilliseconds(150), () => Cluster.Kill(victim));
+                if (isFailover) Cluster.Schedule(TimeSpan.FromMilliseconds(150), () => Cluster.KillProcess(victim));
                 else Cluster.Network.IsolateNode(victim);
                 for (var command = 0; command < 40; command++)
                 {
@@ -215,7 +215,7 @@ public sealed class ViewTests : WalletCluster
         var values = Use(_ => Collect(balances));
         Advance(1);
 
-        Cluster.Crash(Leader);
+        Cluster.PowerOff(Leader);
         Cluster.Await(Use(_ => balances.WaitUntilCurrentAsync()));
 
         Assert.Equal([0], values);

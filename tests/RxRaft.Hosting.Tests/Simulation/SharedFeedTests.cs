@@ -215,7 +215,7 @@ public sealed class SharedFeedTests : IDisposable
             if (i % 10 != 0) continue;
 
             var leader = cluster.Leader.Single();
-            cluster.Crash(leader);
+            cluster.PowerOff(leader);
             Advance(3);
             cluster.Restart(leader);
         }

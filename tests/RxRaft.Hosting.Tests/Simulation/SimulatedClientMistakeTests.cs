@@ -85,11 +85,11 @@ public sealed class SimulatedClientMistakeTests : IDisposable
         var worker = Cluster.AddClient("w1", AddCounter);
         Fails<InvalidOperationException>("w1 is already running", () => Cluster.Restart(worker));
 
-        Cluster.Crash(worker);
+        Cluster.PowerOff(worker);
 
         Fails<InvalidOperationException>("w1 is not running", () => test.Propose(worker, 1));
         Fails<InvalidOperationException>("w1 is not running", () => Cluster.Pause(worker, TimeSpan.Zero));
-        Fails<InvalidOperationException>("w1 is not running", () => Cluster.Crash(worker));
+        Fails<InvalidOperationException>("w1 is not running", () => Cluster.PowerOff(worker));
     }
 
     [Fact]

@@ -100,7 +100,7 @@ public sealed class SimulatedClientTests : IDisposable
     {
         var worker = test.Connect();
         test.Cluster.Await(Operate(operations => operations.AddMemberAsync(Spare)));
-        Cluster.Crash(Spare);
+        Cluster.PowerOff(Spare);
         Cluster.Restart(Spare);
         test.Advance(3);
 
@@ -122,7 +122,7 @@ public sealed class SimulatedClientTests : IDisposable
         connections.Select(all => all.Count(one => one.IsConnected)).DistinctUntilChanged().Append(-1).Subscribe(counts.Add);
         Assert.Equal([3], counts);
 
-        Cluster.Kill(Cluster.Nodes[0]);
+        Cluster.KillProcess(Cluster.Nodes[0]);
         test.Advance(1);
         _ = test.Call(worker, counter => ((IAsyncDisposable)counter).DisposeAsync().AsTask());
         test.Advance(1);
@@ -167,7 +167,7 @@ public sealed class SimulatedClientTests : IDisposable
         var worker = test.Connect();
         var lost = test.Propose(worker, 100);
 
-        Cluster.Crash(worker);
+        Cluster.PowerOff(worker);
         Cluster.Restart(worker);
         test.Advance(11);
 
@@ -183,8 +183,8 @@ public sealed class SimulatedClientTests : IDisposable
     {
         var worker = test.Connect();
 
-        if (end == "crashed") Cluster.Crash(worker);
-        else if (end == "killed") Cluster.Kill(worker);
+        if (end == "crashed") Cluster.PowerOff(worker);
+        else if (end == "killed") Cluster.KillProcess(worker);
         else Cluster.Stop(worker);
         test.Advance(0.1);
 
@@ -251,8 +251,8 @@ public sealed class SimulatedClientTests : IDisposable
         var leader = cluster.Leader.Single();
         switch (fault)
         {
-            case "crash": cluster.Crash(leader); break;
-            case "kill": cluster.Kill(leader); break;
+            case "crash": cluster.PowerOff(leader); break;
+            case "kill": cluster.KillProcess(leader); break;
             case "stop": cluster.Stop(leader); break;
             case "pause": cluster.Pause(leader, TimeSpan.FromMinutes(1)); break;
             case "isolate": cluster.Network.IsolateNode(leader); break;

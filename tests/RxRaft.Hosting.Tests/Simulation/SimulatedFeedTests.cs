@@ -26,7 +26,7 @@ public sealed class SimulatedFeedTests
         using var cluster = new SimulatedCluster(options, new HistoricalScheduler()).Start();
 
         Propose(1);
-        cluster.Kill(reader);
+        cluster.KillProcess(reader);
         Propose(2);
         Assert.Single(table);
         cluster.Restart(reader);

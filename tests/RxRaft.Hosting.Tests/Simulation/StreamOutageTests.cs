@@ -52,7 +52,7 @@ public sealed class StreamOutageTests : IDisposable
         Cluster.Invoke(test.Connect(), services => Start(services, Source.Observable));
         test.Advance(2);
 
-        foreach (var node in Cluster.Nodes) Cluster.Crash(node);
+        foreach (var node in Cluster.Nodes) Cluster.PowerOff(node);
         test.Advance(90);
         foreach (var node in Cluster.Nodes) Cluster.Restart(node);
         test.Advance(10);

@@ -75,7 +75,7 @@ public sealed class SimulationViewTests
     {
         using var driver = new SimulationDriver();
         var cluster = driver.Cluster;
-        cluster.Crash(driver.Follower);
+        cluster.PowerOff(driver.Follower);
         cluster.Network.IsolateNode(cluster.RunningNodes[^1]);
         driver.RunFor(seconds: 1);
         return driver.GetLines(width, height);

@@ -29,7 +29,7 @@ public sealed class ExampleRecordingTests
         nodes.StartAndAwaitLeader();
         Propose("before");
         var leader = nodes.Leader;
-        nodes.Cluster.Crash(leader);
+        nodes.Cluster.PowerOff(leader);
         nodes.ExpectWithin(nodes.HasCommonLeader, TimeSpan.FromSeconds(5), "new leader");
         Propose("without");
         nodes.Cluster.Restart(leader);

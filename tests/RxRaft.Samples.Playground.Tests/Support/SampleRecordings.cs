@@ -62,7 +62,7 @@ public static class SampleRecordings
         new Workload<long, int, long>(nodes, definition, new SeededRandom(1)).StartClients(3);
         cluster.TryRunUntil(_ => count >= steps / 2, TimeSpan.FromDays(1));
         var leader = nodes.Leader;
-        cluster.Crash(leader);
+        cluster.PowerOff(leader);
         cluster.RunFor(TimeSpan.FromMilliseconds(500));
         cluster.Restart(leader);
         cluster.TryRunUntil(_ => count >= steps, TimeSpan.FromDays(1));

@@ -164,7 +164,7 @@ public sealed class ScheduleRunnerTests
 
     private static void LoseStorageOfS2(SimulatedCluster cluster)
     {
-        cluster.Crash(S2);
+        cluster.PowerOff(S2);
         cluster.WipeStorage(S2);
         cluster.Restart(S2);
     }

@@ -121,7 +121,7 @@ public sealed class ShrinkerTests
         recorder.Attach(cluster);
         cluster.Start();
         cluster.RunFor(TimeSpan.FromMilliseconds(700 + 10 * (int)seed));
-        cluster.Leader.IfSome(cluster.Crash);
+        cluster.Leader.IfSome(cluster.PowerOff);
         cluster.RunFor(TimeSpan.FromSeconds(1));
         return recorder.RecordedRun;
     }

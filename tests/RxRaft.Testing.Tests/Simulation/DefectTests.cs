@@ -85,7 +85,7 @@ public sealed class DefectTests
             cluster.Start();
             cluster.RunUntil(IsLeaderKnownToAll, TimeSpan.FromSeconds(5));
             cluster.RunFor(TimeSpan.FromMilliseconds(700 + 10 * (int)seed));
-            cluster.Leader.IfSome(cluster.Crash);
+            cluster.Leader.IfSome(cluster.PowerOff);
             cluster.RunFor(TimeSpan.FromSeconds(1));
         }
 

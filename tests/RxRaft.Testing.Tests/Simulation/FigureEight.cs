@@ -45,7 +45,7 @@ internal sealed class FigureEight : IDisposable
     /// <summary>(a) S1 is leader and partially replicates the log entry at index 2.</summary>
     public void RunStepA()
     {
-        Cluster.Crash(S1);
+        Cluster.PowerOff(S1);
         Cluster.Restart(S1);
         Elect(S1, S2, S3);
         ConnectOnly(S1, S2);                                                // the append to S3 is lost
@@ -55,7 +55,7 @@ internal sealed class FigureEight : IDisposable
     /// <summary>(b) S1 crashes; S5 is elected leader with votes from S3, S4 and itself, and accepts a different entry at index 2.</summary>
     public void RunStepB()
     {
-        Cluster.Crash(S1);
+        Cluster.PowerOff(S1);
         Elect(S5, S3, S4);
         ConnectOnly(S5);
         RunUntil(() => Cluster.GetDurableState(S5).Log.LastIndex == new LogIndex(2), "S5 has the entry");
@@ -64,7 +64,7 @@ internal sealed class FigureEight : IDisposable
     /// <summary>(c) S5 crashes; S1 restarts, is elected leader, and continues replication.</summary>
     public void RunStepC()
     {
-        Cluster.Crash(S5);
+        Cluster.PowerOff(S5);
         Cluster.Restart(S1);
         Elect(S1, S2, S3);
         RunUntil(
@@ -77,7 +77,7 @@ internal sealed class FigureEight : IDisposable
     /// <summary>(d) S1 crashes; S5 is elected leader with votes from S2, S3 and S4, and overwrites the entry with its own.</summary>
     public void RunStepD()
     {
-        Cluster.Crash(S1);
+        Cluster.PowerOff(S1);
         Cluster.Restart(S5);
         Elect(S5, S2, S3, S4);
         RunUntil(() => Cluster.GetState(S5).CommitIndex == new LogIndex(3), "S5 replicates its log");
@@ -96,7 +96,7 @@ internal sealed class FigureEight : IDisposable
     /// <summary>After (e): S1 crashes, and S5 requests votes from the other servers for 3 s.</summary>
     public void CampaignWithS5()
     {
-        Cluster.Crash(S1);
+        Cluster.PowerOff(S1);
         Cluster.Restart(S5);
         ConnectOnly(S5, S2, S3, S4);
         Cluster.RunFor(TimeSpan.FromSeconds(3));

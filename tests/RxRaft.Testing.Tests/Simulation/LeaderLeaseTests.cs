@@ -110,7 +110,7 @@ public sealed class LeaderLeaseTests
         {
             for (var restart = 0; restart < 10; restart++)
             {
-                cluster.Crash(others[1]);
+                cluster.PowerOff(others[1]);
                 cluster.Restart(others[1]);
                 cluster.RunFor(TimeSpan.FromMilliseconds(100));
             }

@@ -35,7 +35,7 @@ public sealed class RestoredClusterTests : IDisposable
         cluster.RunFor(Long);
         AssertWaits(S1, "start S2 S3 with empty directories");
 
-        cluster.Crash(S1);
+        cluster.PowerOff(S1);
         cluster.Restart(S1);
         cluster.RunFor(Long);
         AssertWaits(S1, "'rxraft confirm'");
@@ -86,7 +86,7 @@ public sealed class RestoredClusterTests : IDisposable
         cluster.RunFor(Long);
 
         Assert.IsType<RequestOutcome.Done>(cluster.Await(cluster[S1].Operators.TryEndPause(ClusterPauses.Service)));
-        cluster.Crash(S1);
+        cluster.PowerOff(S1);
         cluster.Restart(S1);
         cluster.RunFor(Long);
 
@@ -110,7 +110,7 @@ public sealed class RestoredClusterTests : IDisposable
         cluster.SetListedMembers(S1, ClusterConfiguration.Of(1));
         cluster.Restart(S1);
         cluster.RunFor(Long);
-        cluster.Crash(S1);
+        cluster.PowerOff(S1);
 
         cluster.SetListedMembers(S1, ClusterConfiguration.Of(1, 2, 3));
         cluster.Restart(S1);
@@ -172,7 +172,7 @@ public sealed class RestoredClusterTests : IDisposable
         backup = cluster.BackUpStorage(S1);
         Restore(nodes: 3, S1, isClone: true);
         cluster.Start().RunFor(Long);
-        foreach (var node in cluster.Nodes) cluster.Crash(node);
+        foreach (var node in cluster.Nodes) cluster.PowerOff(node);
 
         cluster.Restart(S1);
         cluster.RunFor(Long);

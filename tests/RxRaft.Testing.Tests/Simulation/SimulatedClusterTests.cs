@@ -159,7 +159,7 @@ public sealed class SimulatedClusterTests
             cluster.Start();
             cluster.RunUntil(current => current.GetState(S1).Role is Role.Candidate, TimeSpan.FromSeconds(1));
             cluster.RunFor(TimeSpan.FromMilliseconds(50));                          // half of the write
-            cluster.Crash(S1);
+            cluster.PowerOff(S1);
             cluster.Restart(S1);
 
             outcomes.Add((cluster.GetState(S1).CurrentTerm, cluster.GetState(S1).VotedFor));
@@ -254,7 +254,7 @@ public sealed class SimulatedClusterTests
 
         cluster.Start();
         cluster.RunFor(TimeSpan.FromSeconds(2));
-        cluster.Leader.IfSome(cluster.Crash);
+        cluster.Leader.IfSome(cluster.PowerOff);
         cluster.Network.IsolateNode(S2);
         cluster.RunFor(TimeSpan.FromSeconds(2));
         cluster.Start();

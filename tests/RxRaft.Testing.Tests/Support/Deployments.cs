@@ -34,7 +34,7 @@ internal static class Deployments
         /// <summary>Stops a node if it runs, changes what is given, and starts it.</summary>
         public void Redeploy(NodeId node, StorageBackup? storage = null, ClusterConfiguration? listed = null, Timeouts? timeouts = null)
         {
-            if (store.Cluster.IsRunning(node)) store.Cluster.Crash(node);
+            if (store.Cluster.IsRunning(node)) store.Cluster.PowerOff(node);
             if (storage is not null) store.Cluster.RestoreStorage(node, storage);
             if (listed is not null) store.Cluster.SetListedMembers(node, listed);
             if (timeouts is not null) store.Cluster.SetTimeouts(node, timeouts.Value);

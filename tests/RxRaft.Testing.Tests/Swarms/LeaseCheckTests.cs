@@ -51,7 +51,7 @@ public sealed class LeaseCheckTests
         var check = createCheck(cluster);
         cluster.Start().RunFor(second);
         Action<NodeId>[] faults =
-            [IsolateAndRefuse, node => cluster.Pause(node, second), node => cluster.Suspend(node, second), cluster.Crash];
+            [IsolateAndRefuse, node => cluster.Pause(node, second), node => cluster.Suspend(node, second), cluster.PowerOff];
         foreach (var fault in faults)
         {
             cluster.Leader.IfSome(fault);

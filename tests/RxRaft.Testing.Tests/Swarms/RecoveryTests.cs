@@ -16,7 +16,7 @@ public sealed class RecoveryTests
         var workload = new Workload<StringMap, KeyValueCommand, Option<string>>(
             store, WorkloadDefinitions.KeyValue, new SeededRandom(1)).StartClients(2);
         store.Cluster.RunFor(TimeSpan.FromSeconds(1));
-        if (hasCrashedNode) store.Cluster.Leader.IfSome(store.Cluster.Crash);
+        if (hasCrashedNode) store.Cluster.Leader.IfSome(store.Cluster.PowerOff);
 
         var exception = Record.Exception(() => FinalChecks.RequireRecovery(
             TimeSpan.FromSeconds(5), store, workload));

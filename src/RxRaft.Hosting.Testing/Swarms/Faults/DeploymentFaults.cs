@@ -47,7 +47,7 @@ internal static class DeploymentFaults
 
         StorageBackup ExchangeDisk(SwarmProcess node, StorageBackup disk)
         {
-            node.Crash();
+            node.PowerOff();
             var removed = cluster.BackUpStorage(node.Node);
             cluster.RestoreStorage(node.Node, disk);
             return removed;

@@ -44,7 +44,7 @@ internal static class Disasters
         var node = incident.ChooseMember();
         var image = restoresImage ? TakeOutdatedImage(incident, node) : null;
         incident.Fleet.Trace.Add($"{node} loses its disk");
-        node.Crash();
+        node.PowerOff();
         incident.Operator.ReplaceDisk(node, image);
     }
 
@@ -61,7 +61,7 @@ internal static class Disasters
     {
         var (run, survivor) = (incident.Run, incident.ChooseMember());
         run.Trace.Add($"all nodes but {survivor} lose their disks");
-        foreach (var lost in run.Site.Members.Except([survivor])) lost.Crash();
+        foreach (var lost in run.Site.Members.Except([survivor])) lost.PowerOff();
 
         // The survivor may be behind by any time.
         Replace(incident, survivor, () => incident.Cluster.BackUpStorage(survivor.Node), lostSince: TimeSpan.Zero);

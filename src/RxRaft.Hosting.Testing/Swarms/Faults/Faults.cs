@@ -8,12 +8,13 @@ public static class Faults
     private static readonly AlarmKind[] Unreachable = [AlarmKind.MemberUnreachable];
     private static readonly AlarmKind[] OutOfSpace = [AlarmKind.LowDiskSpace, AlarmKind.SnapshotFailed, AlarmKind.IncomingSnapshotDropped];
 
-    /// <summary>The machine of a process loses power, and is silent.</summary>
-    public static Fault Crash { get; } = new("crash", MachineFaults.Crash) { Targets = _ => true, CanLast = true, Alarms = Unreachable };
+    /// <summary>The machine of a process loses power, and is silent. Reports call this <c>crash</c>.</summary>
+    public static Fault PowerOff { get; } =
+        new("crash", MachineFaults.PowerOff) { Targets = _ => true, CanLast = true, Alarms = Unreachable };
 
     /// <summary>A process is killed, and its machine closes its connections.</summary>
-    public static Fault Kill { get; } =
-        new("kill", MachineFaults.Kill) { Targets = _ => true, CanLast = true, TargetedWeight = 3, Alarms = Unreachable };
+    public static Fault KillProcess { get; } =
+        new("kill", MachineFaults.KillProcess) { Targets = _ => true, CanLast = true, TargetedWeight = 3, Alarms = Unreachable };
 
     /// <summary>A process shuts down gracefully, and stays down for a while.</summary>
     public static Fault Stop { get; } =
@@ -258,7 +259,7 @@ public static class Faults
     /// <summary>The faults of a new swarm: those that lose no data, and need no second release.</summary>
     public static IReadOnlyList<Fault> Default { get; } =
     [
-        Crash, Kill, Stop, CrashWithinStep, Outage, Pause, Suspend, Isolation, Partition, OneWayCut, LossyNetwork, SlowHandshakes,
+        PowerOff, KillProcess, Stop, CrashWithinStep, Outage, Pause, Suspend, Isolation, Partition, OneWayCut, LossyNetwork, SlowHandshakes,
         SlowDisk, WrongClock, LeadershipTransfer, Snapshots, RollingRestart, FullRestart, MemberChange, LostDisk,
         CrashLoop, LowDisk, FullDisk, StalledApply, DamagedSnapshot, ReusedAddress,
         FlappingNetwork, AllDisksLow, AllDisksFull, FailedTransfer, DamagedLog, TargetedAtRaft, Hiccup,
@@ -274,8 +275,8 @@ public static class Faults
     /// <summary>The faults of <see cref="Swarm.WithWorkload"/>. There they last for moments, and their weights do not count.</summary>
     public static IReadOnlyList<Fault> OfWorkloads { get; } =
     [
-        Isolation, OneWayCut, Crash, Kill, CrashWithinStep, Pause, Upgrade, Stop, Suspend, LowDisk, FullDisk, SlowDisk, DamagedSnapshot,
-        StalledApply, MemberChange, LeadershipTransfer, LostDisk, RefusedConnections, BusyLinks, TimeoutChange,
+        Isolation, OneWayCut, PowerOff, KillProcess, CrashWithinStep, Pause, Upgrade, Stop, Suspend, LowDisk, FullDisk, SlowDisk,
+        DamagedSnapshot, StalledApply, MemberChange, LeadershipTransfer, LostDisk, RefusedConnections, BusyLinks, TimeoutChange,
         ScaleUp, DetachedDisks, OutdatedDisk, LibraryUpgrade,
     ];
 

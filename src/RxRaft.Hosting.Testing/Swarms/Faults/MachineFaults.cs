@@ -9,15 +9,15 @@ internal static class MachineFaults
 
     public static bool HasStateMachine(SwarmProcess process) => process.RunningNode is { } node && node.GetType() != typeof(RaftNode);
 
-    public static void Crash(Incident incident) => KeepDown(incident, incident.Process).Crash();
+    public static void PowerOff(Incident incident) => KeepDown(incident, incident.Process).PowerOff();
 
-    public static void Kill(Incident incident) => KeepDown(incident, incident.Process).Kill();
+    public static void KillProcess(Incident incident) => KeepDown(incident, incident.Process).Kill();
 
     public static void Stop(Incident incident) => incident.Fleet.ShutDown(KeepDown(incident, incident.Process));
 
     public static void CrashAllNodes(Incident incident)
     {
-        foreach (var node in incident.Fleet.Members) KeepDown(incident, node).Crash();
+        foreach (var node in incident.Fleet.Members) KeepDown(incident, node).PowerOff();
     }
 
     public static void CrashWithinStep(Incident incident)
@@ -49,7 +49,7 @@ internal static class MachineFaults
 
             incident.Run.Trace.Add($"{node} is targeted during {work}");
             var duration = TimeSpan.FromSeconds(incident.Random.NextBetween(2, 6));
-            incident.Run.Schedule.Strike(incident, incident.Choose(Faults.Kill, Faults.Isolation), node, duration);
+            incident.Run.Schedule.Strike(incident, incident.Choose(Faults.KillProcess, Faults.Isolation), node, duration);
         }
     }
 
@@ -183,7 +183,7 @@ internal static class MachineFaults
 
     public static void ReuseAddress(Incident incident)
     {
-        Kill(incident);
+        KillProcess(incident);
         var node = incident.Process.Node;
         var staging = incident.Run.AddStaging(incident.Random);
         var stranger = staging.Processes[0];

@@ -153,7 +153,7 @@ internal sealed class Operator(SwarmRun run) : IOperator
         {
             run.Trace.Add($"{old} is gone for good");
             old.IsDeployed = false;
-            old.Crash();
+            old.PowerOff();
         }
         Retire(old);
 

@@ -25,7 +25,7 @@ internal sealed record PlannedFault(Fault Fault, TimeSpan At, TimeSpan? Duration
         (Faults.FullDisk, FaultPhase.AfterCheck, 0.04, 18),
         (Faults.StalledApply, FaultPhase.AfterCheck, 0.04, 18),
         (Faults.LeadershipTransfer, FaultPhase.AfterCheck, 0.7, null),
-        (Faults.Kill, FaultPhase.AfterCheck, 0.3, 0),
+        (Faults.KillProcess, FaultPhase.AfterCheck, 0.3, 0),
     ];
 
     /// <summary>Its position in the whole plan.</summary>
@@ -35,7 +35,7 @@ internal sealed record PlannedFault(Fault Fault, TimeSpan At, TimeSpan? Duration
     public FaultPhase Phase { get; private init; }
 
     /// <summary>How likely it goes for the leader. Otherwise all processes have the same chance.</summary>
-    public double LeaderProbability => Phase == FaultPhase.AfterCheck && Fault != Faults.Kill ? 1 : 0.25;
+    public double LeaderProbability => Phase == FaultPhase.AfterCheck && Fault != Faults.KillProcess ? 1 : 0.25;
 
     /// <summary>Returns the plan of a seed, in the order of time.</summary>
     /// <remarks>Each kind has its own random numbers. So a new kind changes only the plans that choose it.</remarks>

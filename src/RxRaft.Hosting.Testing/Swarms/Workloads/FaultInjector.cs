@@ -16,9 +16,9 @@ internal sealed class FaultInjector : IFaultRun
     [
         new(Faults.Isolation, MaxSeconds: 2),
         new(Faults.OneWayCut, MaxSeconds: 2) { Weight = 1, LeaderProbability = 0 },
-        new(Faults.Crash, MaxSeconds: 2),
+        new(Faults.PowerOff, MaxSeconds: 2),
         new(Faults.CrashWithinStep, MaxSeconds: 2) { LeaderProbability = 0 },
-        new(Faults.Kill, MaxSeconds: 0.1) { Weight = 1, LeaderProbability = 1 },
+        new(Faults.KillProcess, MaxSeconds: 0.1) { Weight = 1, LeaderProbability = 1 },
         new(Faults.Stop, MaxSeconds: 0.1) { Shares = [0.4], Delay = TimeSpan.FromSeconds(0.5) },
         new(Faults.Pause, MaxSeconds: 0.7),
         new(Faults.Suspend, MaxSeconds: 0.9),

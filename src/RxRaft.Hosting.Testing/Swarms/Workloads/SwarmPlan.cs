@@ -152,7 +152,7 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultSet Kinds
     private static FaultSet ChooseFaultKinds(SeededRandom random) => FaultSet.None
             .With(Faults.Isolation, random.NextBool(0.6))
             .With(Faults.OneWayCut, random.NextBool(0.4))
-            .With(Faults.Crash, random.NextBool(0.6))
+            .With(Faults.PowerOff, random.NextBool(0.6))
             .With(Faults.CrashWithinStep, random.NextBool(0.5))
             .With(Faults.Pause, random.NextBool(0.4))
             .With(Faults.MemberChange, random.NextBool(0.4))
@@ -169,7 +169,7 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultSet Kinds
             .With(Faults.RefusedConnections, random.NextBool(0.35))
             .With(Faults.BusyLinks, new SeededRandom(seed ^ 0xB5711).NextBool(0.15))
             .With(Faults.SlowDisk, random.NextBool(0.15));
-        return chosen.With(Faults.LowDisk, chosen.Has(Faults.FullDisk)).With(Faults.Kill, chosen.Has(Faults.RefusedConnections));
+        return chosen.With(Faults.LowDisk, chosen.Has(Faults.FullDisk)).With(Faults.KillProcess, chosen.Has(Faults.RefusedConnections));
     }
 
     private static NetworkFaults ChooseNetworkFaults(SeededRandom random)

@@ -18,7 +18,7 @@ public sealed class CounterTests(ITestOutputHelper output)
         Assert.Equal(1, IncrementAt(cluster, cluster.Nodes[0]));
 
         var leader = cluster.Leader.Single();
-        cluster.Crash(leader);
+        cluster.PowerOff(leader);
 
         var survivor = cluster.Nodes.First(node => node != leader);
         Assert.Equal(2, IncrementAt(cluster, survivor));

@@ -51,7 +51,7 @@ internal sealed class SocketProcess(SimulatedSockets world, IPAddress host, ISch
     public IEnumerable<SimulatedSocket> OpenSockets => world.OpenSockets.Where(socket => socket.Process == this);
 
     /// <summary>Ends the process. Its host closes its sockets.</summary>
-    public void Crash() => End(socket => socket.Dispose());
+    public void Kill() => End(socket => socket.Dispose());
 
     /// <summary>Ends the process silently, which leaves its connections half open. The host answers later bytes with resets.</summary>
     public void PowerOff() => End(socket => socket.Vanish());

@@ -88,7 +88,7 @@ public static class RollingUpgradeTest
         {
             foreach (var node in cluster.Nodes)
             {
-                cluster.Crash(node);
+                cluster.PowerOff(node);
                 SendCommands();         // so that the node needs entries or a snapshot from the others
                 upgraded[node] = isNew;
                 if (isNew) cluster.SetStateMachine(node, newProgram);

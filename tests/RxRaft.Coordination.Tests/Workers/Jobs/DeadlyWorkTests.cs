@@ -162,7 +162,7 @@ public sealed class DeadlyWorkTests
 
     private void Kill(SimulatedCluster cluster, NodeId node)
     {
-        cluster.Kill(node);
+        cluster.KillProcess(node);
         cluster.Schedule(TimeSpan.FromSeconds(Math.Min(300, 10 << deaths.Count(dead => dead == node))), () => cluster.Restart(node));
         deaths.Add(node);
     }

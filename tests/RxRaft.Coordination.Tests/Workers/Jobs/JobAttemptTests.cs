@@ -21,7 +21,7 @@ public sealed class JobAttemptTests : JobScenario
         AddReplicas("a", "b");
         Skip(hours: 3, seconds: 3);
 
-        if (fault == "kill") Cluster.Kill(Owner);
+        if (fault == "kill") Cluster.KillProcess(Owner);
         else if (fault == "stop") Cluster.Stop(Owner);
         else if (fault == "pause") Cluster.Pause(Owner, TimeSpan.FromSeconds(18));
         else Cluster.Isolate(Owner);
@@ -155,7 +155,7 @@ public sealed class JobAttemptTests : JobScenario
         Skip(hours: 3, seconds: 3);
 
         var owner = Owner;
-        Cluster.Schedule(TimeSpan.FromSeconds(7), () => Cluster.Kill(owner));       // as the exit of a singleton service does
+        Cluster.Schedule(TimeSpan.FromSeconds(7), () => Cluster.KillProcess(owner));       // as the exit of a singleton service does
         Fleet.InterruptCluster(seconds: 30);
         Fleet.Advance(70);
 
@@ -168,7 +168,7 @@ public sealed class JobAttemptTests : JobScenario
         Configure = job => job.MaxAttempts = 1;
         AddReplicas("a", "b");
         Skip(hours: 3, seconds: 5);
-        Cluster.Kill(Owner);
+        Cluster.KillProcess(Owner);
         Fleet.Advance(20);
 
         Assert.Equal(("1.3#1", "1 given up (no attempts left)", CrashLoop.Error), (Runs, History, Status.History[0].Error));

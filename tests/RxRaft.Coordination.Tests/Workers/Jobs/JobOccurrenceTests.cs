@@ -107,7 +107,7 @@ public sealed class JobOccurrenceTests : JobScenario
     [Fact]
     public void First_run_of_a_new_job_survives_an_outage()
     {
-        foreach (var node in Cluster.Nodes) Cluster.Crash(node);
+        foreach (var node in Cluster.Nodes) Cluster.PowerOff(node);
         AddReplicas("a");
         Skip(hours: 4, seconds: 5);
         foreach (var node in Cluster.Nodes) Cluster.Restart(node);

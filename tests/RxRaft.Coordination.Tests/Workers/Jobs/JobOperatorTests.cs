@@ -61,7 +61,7 @@ public sealed class JobOperatorTests : JobScenario
     {
         AddReplicas("a");
         Skip(hours: 3, seconds: 15);
-        Cluster.Kill(Owner);
+        Cluster.KillProcess(Owner);
 
         Restore(Cluster.BackUpStorage(new(1)), isClone: true);
         AddReplicas("b");

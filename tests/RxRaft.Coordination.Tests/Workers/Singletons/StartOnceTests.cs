@@ -80,7 +80,7 @@ public sealed class StartOnceTests : IDisposable
         var active = Add("a");
         Add("b");
 
-        Cluster.Kill(active);
+        Cluster.KillProcess(active);
         fleet.Advance(12);
 
         Assert.Equal("ab", Starts);
@@ -187,7 +187,7 @@ public sealed class StartOnceTests : IDisposable
         var active = Add("a", Register);
 
         Add("b", Register);
-        Cluster.Crash(fleet.Leader);
+        Cluster.PowerOff(fleet.Leader);
         fleet.Advance(30);
 
         Assert.Equal(("aa", true), (Starts, Cluster.IsRunning(active)));

@@ -42,7 +42,7 @@ public sealed class AgreementTests
         store.StartAndAwaitLeader();
         store.Cluster.Await(store.Append(store.Leader, "all", "a"));
         var oldLeader = store.Leader;
-        store.Cluster.Crash(oldLeader);
+        store.Cluster.PowerOff(oldLeader);
         store.Cluster.Await(store.Append(store.ChooseRunningNode(random), "all", "b"));
         store.Cluster.Restart(oldLeader);
         store.Cluster.Await(store.Append(oldLeader, "all", "c"));

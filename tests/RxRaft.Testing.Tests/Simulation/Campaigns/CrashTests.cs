@@ -14,7 +14,7 @@ public sealed class CrashTests
             store.Cluster.Await(store.Append(store.ChooseRunningNode(random), "all", $"{run} "));
             var pending = store.Append(store.ChooseRunningNode(random), "maybe", $"{run} ");        // committed in some runs only
             store.RunForMilliseconds(random.NextInt(8));
-            store.Cluster.RunningNodes.Iter(store.Cluster.Crash);
+            store.Cluster.RunningNodes.Iter(store.Cluster.PowerOff);
             store.RunForMilliseconds(random.NextInt(100));
             store.StartAndAwaitLeader();
             Assert.True(pending.IsCompleted, "a crash did not complete a pending request");
@@ -39,7 +39,7 @@ public sealed class CrashTests
             {
                 foreach (var node in store.Cluster.Leaders) _ = store.Append(node, "all", $"{round} ");
                 store.RunForMilliseconds(random.NextBool(0.1) ? random.NextInt(150) : random.NextInt(13));
-                if (store.Cluster.Leader.Case is NodeId leader && random.NextBool(0.8)) store.Cluster.Crash(leader);
+                if (store.Cluster.Leader.Case is NodeId leader && random.NextBool(0.8)) store.Cluster.PowerOff(leader);
                 while (store.Cluster.RunningNodes.Count <= store.Cluster.Nodes.Count / 2) RestartRandomNode(store, random);
                 if (store.Cluster.Leaders.Count == 0) store.Cluster.TryRunUntil(cluster => cluster.Leader.IsSome, TimeSpan.FromSeconds(1));
             }

@@ -13,7 +13,7 @@ public sealed class FaultInjectorTests
         cluster.GetStorage(node).CrashOnNextWrite(completed: false, () =>
         {
             hasCrashed = true;
-            cluster.Crash(node);
+            cluster.PowerOff(node);
         });
 
         new FaultInjector(cluster, new(1), FaultSet.Basic).StopFaults();

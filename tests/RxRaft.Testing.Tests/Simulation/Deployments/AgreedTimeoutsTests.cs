@@ -114,7 +114,7 @@ public sealed class AgreedTimeoutsTests
         store.RunForMilliseconds(1_000);
         Assert.True(store.Configuration.IsVoter(S4));
 
-        store.Cluster.Crash(store.Leader);
+        store.Cluster.PowerOff(store.Leader);
 
         Assert.Equal("value", store.ReadValue(S4));
     }

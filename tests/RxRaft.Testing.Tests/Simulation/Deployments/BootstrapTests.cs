@@ -50,9 +50,9 @@ public sealed class BootstrapTests
     {
         using var store = CreateBlank(S1, S2, S3);
         store.Cluster.TryRunUntil(cluster => !cluster.GetState(S1).IsBlank, TimeSpan.FromSeconds(1));
-        store.Cluster.Crash(S3);
+        store.Cluster.PowerOff(S3);
         store.Cluster.Await(store.Put(S2, "key", "value"));
-        store.Cluster.Crash(S1);
+        store.Cluster.PowerOff(S1);
         Assert.True(store.Cluster.GetDurableState(S3).Log.Configuration.IsEmpty);
 
         store.Redeploy(S3);
@@ -134,7 +134,7 @@ public sealed class BootstrapTests
     private static KeyValueCluster WipeTwoWhileThirdIsDown(Func<NodeState, Input, Transition>? step = null)
     {
         var store = StartWithValue(nodes: 3, step: step);
-        store.Cluster.Crash(S3);
+        store.Cluster.PowerOff(S3);
         store.Redeploy(S1, StorageBackup.Blank);
         store.Redeploy(S2, StorageBackup.Blank);
         _ = store.Put(S1, "key", "other");

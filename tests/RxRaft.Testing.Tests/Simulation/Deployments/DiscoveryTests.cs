@@ -84,7 +84,7 @@ public sealed class DiscoveryTests
     private static void ScaleUp(KeyValueCluster store, int oldNodes)
     {
         var nodes = store.Cluster.Nodes;
-        nodes.Iter(store.Cluster.Crash);
+        nodes.Iter(store.Cluster.PowerOff);
         foreach (var node in nodes.Skip(oldNodes).Concat(nodes.Take(oldNodes)))
         {
             store.Redeploy(node, listed: ClusterConfiguration.OfNodes(nodes));

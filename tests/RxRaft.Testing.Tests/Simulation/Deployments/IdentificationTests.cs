@@ -72,7 +72,7 @@ public sealed class IdentificationTests
 
         Assert.IsType<RequestOutcome.Done>(store.Cluster.Await(store[store.Leader].Operators.TryRemoveMember(node)));
         Assert.IsType<RequestOutcome.Done>(store.Cluster.Await(store[store.Leader].Operators.TryAddMember(node)));
-        store.Cluster.Crash(store.Leader);
+        store.Cluster.PowerOff(store.Leader);
         store.RunForMilliseconds(2_000);
 
         Assert.Equal("value", store.ReadValue(node));
@@ -88,7 +88,7 @@ public sealed class IdentificationTests
         store.RunForMilliseconds(1_000);
 
         store.Redeploy(node, disk);
-        store.Cluster.Crash(store.Leader);
+        store.Cluster.PowerOff(store.Leader);
 
         Assert.Equal("value", store.ReadValue(node));
     }
@@ -98,13 +98,13 @@ public sealed class IdentificationTests
     {
         using var store = StartWithValue(nodes: 3);
         var (leader, behind) = (store.Leader, store.Follower);
-        store.Cluster.Crash(behind);
+        store.Cluster.PowerOff(behind);
         var (node, backup) = (store.Follower, store.Cluster.BackUpStorage(store.Follower));
         store.Cluster.Await(store.Put(leader, "key", "latest"));
 
         store.Redeploy(node, backup);
         store.RunForMilliseconds(1_000);
-        store.Cluster.Crash(leader);
+        store.Cluster.PowerOff(leader);
         store.Redeploy(behind);
         store.RunForMilliseconds(3_000);
 
@@ -164,10 +164,10 @@ public sealed class IdentificationTests
         var (leader, node) = (store.Leader, store.Follower);
         var behind = toSeq(store.Cluster.Nodes).Filter(other => other != leader && other != node).Head;
         var backup = BackUpAndRestart(store, node);
-        store.Cluster.Crash(behind);
+        store.Cluster.PowerOff(behind);
         store.Cluster.Await(store.Put(leader, "key", "latest"));
 
-        store.Cluster.Crash(leader);
+        store.Cluster.PowerOff(leader);
         store.Redeploy(node, isRestored ? backup : StorageBackup.Blank);
         store.Redeploy(behind);
         store.RunForMilliseconds(3_000);

@@ -78,7 +78,7 @@ public sealed class PreferredLeaderTests : IDisposable
 
         int CrashAndMeasureReturn()
         {
-            Cluster.Crash(S1);
+            Cluster.PowerOff(S1);
             Cluster.RunFor(Second);
             Cluster.Restart(S1);
             var start = Cluster.Now;
@@ -108,7 +108,7 @@ public sealed class PreferredLeaderTests : IDisposable
 
         Cluster.RunFor(5 * Second);
         Assert.Equal(S3, store.Leader);
-        Cluster.Crash(S3);
+        Cluster.PowerOff(S3);
         AwaitLeader(S1);
     }
 
@@ -231,7 +231,7 @@ public sealed class PreferredLeaderTests : IDisposable
     {
         Start(priorities);
         Cluster.RunFor(0.05 * Second);
-        Cluster.Crash(S1);
+        Cluster.PowerOff(S1);
         store.ExpectWithin(store.HasCommonLeader, 5 * Second, "leader");
     }
 

@@ -74,9 +74,9 @@ public sealed class DamagedSnapshotTests : IDisposable
     [Fact]
     public void Node_that_waits_for_a_repair_keeps_its_entries_and_counts_in_the_quorum()
     {
-        cluster.Crash(other);
+        cluster.PowerOff(other);
         cluster.Await(GetNode(leader).ProposeAsync("b"));
-        cluster.Crash(leader);
+        cluster.PowerOff(leader);
 
         RestartDamaged(follower);
         cluster.Restart(other);         // only the damaged node has "b"
@@ -125,7 +125,7 @@ public sealed class DamagedSnapshotTests : IDisposable
 
     private void RestartDamaged(NodeId node)
     {
-        cluster.Crash(node);
+        cluster.PowerOff(node);
         cluster.GetStorage(node).DamageSnapshot();
         cluster.Restart(node);
     }

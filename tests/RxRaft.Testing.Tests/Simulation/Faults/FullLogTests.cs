@@ -85,7 +85,7 @@ public sealed class FullLogTests : IDisposable
         programs[follower].CannotSave = true;
         ProposeMany(leader, maxTime: TimeSpan.FromSeconds(1), count: 120);
 
-        cluster.Crash(leader);
+        cluster.PowerOff(leader);
         cluster.RunFor(TimeSpan.FromSeconds(2));
 
         Assert.Equal(RejectionCause.LogFull, ProposeMany(other, maxTime: TimeSpan.FromSeconds(1))?.Cause);

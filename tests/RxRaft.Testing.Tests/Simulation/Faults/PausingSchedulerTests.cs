@@ -43,7 +43,7 @@ public sealed class PausingSchedulerTests
         cluster.RunFor(TimeSpan.FromSeconds(1));
         Assert.True(cluster.Leader.IsNone);
 
-        cluster.Crash(S1);
+        cluster.PowerOff(S1);
         cluster.Restart(S1);
         cluster.RunUntil(current => current.Leader.IsSome, TimeSpan.FromSeconds(1));
     }

@@ -15,7 +15,7 @@ public sealed class RefusedConnectionTests
         for (var seed = 1UL; seed <= 20; seed++)
         {
             using var store = Start(nodes, seed);
-            if (down > 0) store.Cluster.Crash(store.Follower);
+            if (down > 0) store.Cluster.PowerOff(store.Follower);
             var (cluster, old, follower, random) = (store.Cluster, store.Leader, store.Follower, new SeededRandom(seed));
             var elections = store.Collect<Reason.ElectionStarted>();
             foreach (var node in toSeq(cluster.Nodes).Filter(_ => random.NextBool(0.5))) cluster.Network.CutLink(old, node);
@@ -23,7 +23,7 @@ public sealed class RefusedConnectionTests
             cluster.RunFor(FromMilliseconds(1));
             cluster.Network.HealAll();
 
-            cluster.Kill(old);
+            cluster.KillProcess(old);
 
             store.Cluster.Await(store.Put(follower, "key", "new"), TimeSpan.FromSeconds(0.05));
             Assert.Single(elections);
@@ -35,7 +35,7 @@ public sealed class RefusedConnectionTests
     {
         using var store = Start();
 
-        store.Cluster.Crash(store.Leader);
+        store.Cluster.PowerOff(store.Leader);
 
         Assert.False(store.Cluster.TryRunUntil(cluster => cluster.Leader.IsSome, FromMilliseconds(700)));
     }
@@ -47,7 +47,7 @@ public sealed class RefusedConnectionTests
     {
         using var store = Start();
         var (cluster, old) = (store.Cluster, store.Leader);
-        cluster.Crash(old);
+        cluster.PowerOff(old);
         cluster.Network.RefuseConnection(cluster.RunningNodes[first], old);
         cluster.RunFor(FromMilliseconds(100));
 

@@ -49,7 +49,7 @@ public sealed class SlowDiskTests
         using var cluster = Start(seed);
         SlowDown(cluster, seconds, cluster.Nodes);
 
-        cluster.Crash(cluster.Leader.Single());
+        cluster.PowerOff(cluster.Leader.Single());
 
         cluster.RunUntil(HasLease, Seconds(60));
         Assert.Null(cluster.Await(GetNode(cluster, GetFollower(cluster)).ProposeAsync("a")));
@@ -175,7 +175,7 @@ public sealed class SlowDiskTests
 
         foreach (var node in cluster.Nodes)
         {
-            cluster.Crash(node);
+            cluster.PowerOff(node);
             cluster.SetTimeouts(node, Timeouts.From(ProtocolOptions.Default.WithElectionTimeout(Seconds(13))));
             cluster.Restart(node);
             cluster.RunFor(Seconds(40));

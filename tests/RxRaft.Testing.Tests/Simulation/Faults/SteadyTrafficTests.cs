@@ -47,7 +47,7 @@ public sealed class SteadyTrafficTests
     {
         using var cluster = Start(ProtocolOptions.Default, getPriority: node => node == S1 ? 1 : 0);
 
-        cluster.Crash(S1);
+        cluster.PowerOff(S1);
         RunTraffic(cluster, seconds: 15);
 
         RunTraffic(cluster, seconds: 10, () => Assert.True(cluster.GetState(cluster.Leader.Single()).HasAlarm(AlarmKind.NoLeaderWork)));
@@ -173,7 +173,7 @@ public sealed class SteadyTrafficTests
             nameof(AlarmKind.StateDiverged) => () => Deploy(new(count => count + 2)),
             nameof(AlarmKind.ApplyStopped) => () => Deploy(new(_ => throw new TypeLoadException())),
             nameof(AlarmKind.StateMachineStalled) => () => cluster.FreezeStateMachine(node, Forever),
-            nameof(AlarmKind.MemberUnreachable) => () => cluster.Crash(cluster.Leader.Single()),
+            nameof(AlarmKind.MemberUnreachable) => () => cluster.PowerOff(cluster.Leader.Single()),
             nameof(AlarmKind.TimeoutsTooShort) => () => cluster.SlowDownStorage(node, TimeSpan.FromSeconds(3)),
             nameof(AlarmKind.WritesStalled) => () => cluster.SlowDownStorage(node, Forever),
             _ => () => cluster.SetDiskSpace(node, DiskSpace.Exhausted),

@@ -106,7 +106,7 @@ public sealed class UnhealthyLeaderTests : IDisposable
         {
             var leader = cluster.Leader.Single();
             cluster.RunFor(Seconds(3));
-            cluster.Crash(leader);
+            cluster.PowerOff(leader);
             cluster.RunFor(Seconds(3));
             cluster.Restart(leader);
         }

@@ -12,7 +12,7 @@ public sealed class ElapsedTimeTests
         var before = ReadClock(cluster, S1);
         cluster.RunFor(TimeSpan.FromSeconds(20));
 
-        cluster.Crash((NodeId)cluster.Leader);
+        cluster.PowerOff((NodeId)cluster.Leader);
 
         Assert.InRange((ReadClock(cluster, cluster.RunningNodes[0]) - before).TotalSeconds, 19.8, 21);
     }

@@ -306,7 +306,7 @@ public sealed class FeedTests : IDisposable
         cancellation.Cancel();
         Propose(2);
 
-        cluster.Crash(Leader);
+        cluster.PowerOff(Leader);
 
         Assert.Equal(("Start 0, +1=1, +2=3", TaskStatus.RanToCompletion), (Describe(all), complete.Status));
         Assert.Equal(("Start 0, +1=1", TaskStatus.Canceled), (Describe(some), cancelled.Status));

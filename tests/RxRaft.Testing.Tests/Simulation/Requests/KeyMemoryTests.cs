@@ -41,7 +41,7 @@ public sealed class KeyMemoryTests : IDisposable
         Assert.Equal(10, Enumerable.Range(0, 12).Count(IsAccepted));
         cluster.Await(cluster[Node].Operators.TryTakeSnapshot(), Lifetime);
 
-        cluster.Crash(Node);
+        cluster.PowerOff(Node);
         cluster.Restart(Node);
 
         Assert.False(IsAccepted(key: 12));

@@ -74,7 +74,7 @@ public sealed class TimerTests : IDisposable
         Propose(new(Add: 1, After: 5 * Second));
         cluster.RunFor(Second);
 
-        cluster.Crash(Leader);
+        cluster.PowerOff(Leader);
         cluster.RunFor(3.9 * Second);
         Assert.Empty(State.Fired);
         cluster.RunFor(0.3 * Second);
@@ -314,7 +314,7 @@ public sealed class TimerTests : IDisposable
         Assert.NotEmpty(Alarms);
         var former = Leader;
 
-        foreach (var node in cluster.Nodes.Where(node => node != former)) cluster.Crash(node);
+        foreach (var node in cluster.Nodes.Where(node => node != former)) cluster.PowerOff(node);
         cluster.RunFor(3 * Second);
 
         Assert.Empty(Alarms);
@@ -330,7 +330,7 @@ public sealed class TimerTests : IDisposable
         cluster.RunFor(0.2 * Second);
         Propose(new(Cancel: 1));
 
-        cluster.Crash(Leader);
+        cluster.PowerOff(Leader);
         cluster.RunFor(8 * Second);
 
         Assert.Equal((0, 0), (State.Fired.Count, State.IdleCommands));
@@ -353,7 +353,7 @@ public sealed class TimerTests : IDisposable
 
     private void RestartAll(TimeSpan outage)
     {
-        foreach (var node in cluster.Nodes) cluster.Crash(node);
+        foreach (var node in cluster.Nodes) cluster.PowerOff(node);
         cluster.RunFor(outage);
         foreach (var node in cluster.Nodes) cluster.Restart(node);
     }

@@ -49,7 +49,7 @@ public sealed class WallClockTests : IDisposable
     public void First_command_waits_for_the_clock_that_decides()
     {
         cluster.Start().RunFor(Second);
-        foreach (var node in cluster.Nodes) cluster.Crash(node);
+        foreach (var node in cluster.Nodes) cluster.PowerOff(node);
         cluster.SetWallClockOffset(new(1), TimeSpan.FromHours(-2));
         cluster.Restart(new(1));
         cluster.Restart(new(2));
@@ -68,7 +68,7 @@ public sealed class WallClockTests : IDisposable
         cluster.SetWallClockOffset(wrong, TimeSpan.FromHours(-2));
         cluster.RunFor(6 * Second);
 
-        cluster.Crash(Leader);
+        cluster.PowerOff(Leader);
         AssertTrueWallClock(wrong);
         cluster.RunFor(60 * Second);
         _ = cluster[Leader].Operators.TryTransferLeadership(wrong);
@@ -112,7 +112,7 @@ public sealed class WallClockTests : IDisposable
     public void Two_clocks_that_have_never_agreed_give_the_earlier_time_and_alarms()
     {
         cluster.Start().RunFor(Second);
-        foreach (var node in cluster.Nodes) cluster.Crash(node);
+        foreach (var node in cluster.Nodes) cluster.PowerOff(node);
         cluster.SetWallClockOffset(new(1), TimeSpan.FromHours(2));
 
         cluster.Restart(new(1));
@@ -126,7 +126,7 @@ public sealed class WallClockTests : IDisposable
     public void Clock_that_gains_slowly_does_not_drag_the_time_along_while_a_right_one_is_down()
     {
         cluster.Start().RunFor(Second);
-        cluster.Crash(Follower);
+        cluster.PowerOff(Follower);
 
         for (var i = 1; i <= 120; i++)
         {
@@ -145,7 +145,7 @@ public sealed class WallClockTests : IDisposable
         cluster.SetWallClockOffset(wrong, TimeSpan.FromHours(-2));
         cluster.RunFor(7 * Second);
 
-        foreach (var node in cluster.Nodes.Where(node => node != wrong)) cluster.Crash(node);
+        foreach (var node in cluster.Nodes.Where(node => node != wrong)) cluster.PowerOff(node);
         cluster.Restart(right);
         cluster.RunFor(3 * Second);
         _ = cluster[Leader].Operators.TryTransferLeadership(right);

@@ -129,7 +129,7 @@ public sealed class DocumentedChangeTests
             ChangeMembership(leader => leader.Operators.TryAddMember(node));
             Check(node);
             ChangeMembership(leader => leader.Operators.TryRemoveMember(node));
-            cluster.Crash(node);
+            cluster.PowerOff(node);
         }
 
         public void TakeSnapshots()

@@ -73,7 +73,7 @@ public sealed class FeatureLevelTests
         cluster.Deploy(new NewAccount(), S1, S2);
         cluster.Await(cluster[(NodeId)cluster.Leader].Operators.TryTransferLeadership(S2));
         cluster.RunFor(TimeSpan.FromSeconds(1));
-        cluster.Crash(S1);
+        cluster.PowerOff(S1);
 
         cluster.Deploy(new NewAccount(), S3);
 

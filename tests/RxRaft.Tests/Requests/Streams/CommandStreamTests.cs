@@ -74,7 +74,7 @@ public sealed class CommandStreamTests : IDisposable
     public void Order_is_kept_if_the_leader_is_killed()
     {
         Start();
-        cluster.Schedule(30 * Millisecond, () => cluster.Kill(Leader.Id));
+        cluster.Schedule(30 * Millisecond, () => cluster.KillProcess(Leader.Id));
 
         Run(Follower.ProposeInOrder(OnePerMillisecond(100)));
 
@@ -232,7 +232,7 @@ public sealed class CommandStreamTests : IDisposable
     {
         Start();
         var follower = Follower;
-        cluster.Schedule(50 * Millisecond, () => cluster.Kill(follower.Id));
+        cluster.Schedule(50 * Millisecond, () => cluster.KillProcess(follower.Id));
 
         Run(follower.ProposeInOrder(Of("1").Concat(Observable.Never<string>())));
 

@@ -94,7 +94,7 @@ public sealed class NamedStreamTests : IDisposable
                 var node = GetNode(cluster.Nodes[random.NextInt(3)]);
                 using var run = Import(node).Subscribe(_ => { }, _ => { });
                 cluster.RunFor(random.NextBetween(TimeSpan.Zero, 100 * Millisecond));
-                cluster.Crash(node.Id);
+                cluster.PowerOff(node.Id);
                 cluster.Restart(node.Id);
             }
 

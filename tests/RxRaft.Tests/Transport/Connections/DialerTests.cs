@@ -91,7 +91,7 @@ public sealed class DialerTests
         var (peer, node) = (network.StartPeer(), Dial(Name(Host)));
         network.Run(2_010);
 
-        peer.Process.Crash();
+        peer.Process.Kill();
         network.StartPeer(OtherHost);
         Name(OtherHost);
         network.Run(10);

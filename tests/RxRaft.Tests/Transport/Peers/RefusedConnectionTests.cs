@@ -53,7 +53,7 @@ public sealed class RefusedConnectionTests
         var (peer, node) = (network.StartPeer(useTls: useTls), StartVirtualNode(useTls));
         network.RunUntilConnected(node, S2);
 
-        peer.Process.Crash();
+        peer.Process.Kill();
         using (network.Sockets.StartProcess(peer.Process.Host).Listen(GetAddress(S2), backlog: 1)) network.Run(5);
 
         Assert.Equal(1, network.RunUntil(() => !reports.IsEmpty));
@@ -91,7 +91,7 @@ public sealed class RefusedConnectionTests
         var (peer, node) = (network.StartPeer(), StartVirtualNode());
         network.RunUntilConnected(node, S2);
 
-        peer.Process.Crash();
+        peer.Process.Kill();
         using (network.Sockets.StartProcess(peer.Process.Host).Listen(GetAddress(S2), backlog: 1)) network.Run(portClosesAfter);
 
         Assert.InRange(network.RunUntil(() => !reports.IsEmpty), 25, 30);

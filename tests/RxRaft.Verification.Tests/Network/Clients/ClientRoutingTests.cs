@@ -140,7 +140,7 @@ public sealed class ClientRoutingTests
     {
         var (client, nodes) = ScriptedNode.StartGroup(world);
         var (leader, follower) = (nodes[0], nodes[2]);
-        follower.Process.Crash();
+        follower.Process.Kill();
         world.Run(6_000);
         var before = CountAttempts();
         world.Run(12_000);
@@ -148,7 +148,7 @@ public sealed class ClientRoutingTests
 
         before = CountAttempts();
         world.Await(() => CountAttempts() > before, 4_100, "It keeps dialing");
-        leader.Process.Crash();
+        leader.Process.Kill();
         world.Await(() => CountAttempts() > before + 1, 1_100, "Without the leader, it dials within a second");
 
         int CountAttempts() => client.Attempts.Count(attempt => attempt.Target.Equals(follower.Address));

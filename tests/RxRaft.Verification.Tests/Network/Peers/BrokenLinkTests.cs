@@ -96,7 +96,7 @@ public sealed class BrokenLinkTests
         relay.Release();
         world.Run(plan.HandshakeTimeout + 500, 200, () => a.CheckDelivery(b, plan.RoundTrip));
         world.Check(a.Opened == 2 && a.SocketCount == 2 && b.SocketCount == 2, "Late handshakes neither replace a link nor stay");
-        b.Process.Crash();
+        b.Process.Kill();
         a.Attempts.Clear();
         world.Run(2_000);
         world.CheckRange(a.Attempts.Count - 2_000 / plan.KeepAlive, -1, 4, "A relay that closes is dialed in each interval");
@@ -108,7 +108,7 @@ public sealed class BrokenLinkTests
         b = new(world, 2, [1]);
         world.Await(() => a.Reaches(b), 3 * plan.Connect, "A peer that connects is dialed at once");
         world.Run(plan.MaxDelay);
-        b.Process.Crash();
+        b.Process.Kill();
         a.Attempts.Clear();
         world.Run(2_000);
         world.Check(a.Attempts.Count > 2_000 / plan.KeepAlive - 2, "After a connection, handshakes are quick again");
@@ -130,7 +130,7 @@ public sealed class BrokenLinkTests
             var b = new Peer(world, 2, [1]);
             world.Await(() => a.Reaches(b), 2 * plan.Connect, "A peer that connects is dialed at once");
             world.Run(world.Draw(200, 400));
-            world.Pick<Action>(b.Process.Crash, b.Stop)();
+            world.Pick<Action>(b.Process.Kill, b.Stop)();
             var patience = Math.Min(refusalDelay, 25 + plan.RoundTrip);
             world.Await(() => a.Refusals.Count > losses, patience + 2 * plan.RoundTrip, "A loss is reported at once");
         }
@@ -149,7 +149,7 @@ public sealed class BrokenLinkTests
         b.PathTo(a).BytesPerSecond = 40_000;
         b.Append(1, 8_000);
         world.Run(1);
-        b.Process.Crash();
+        b.Process.Kill();
         world.Await(() => a.Refusals.Count == 1, 300, "A loss is reported");
         world.Check(a.Received.SequenceEqual(b.Sent), "A loss is reported after the last message");
 
@@ -161,7 +161,7 @@ public sealed class BrokenLinkTests
         b.CheckDelivery(a, 100);
         b.Forward(1);
         world.Run(1);
-        b.Process.Crash();
+        b.Process.Kill();
         world.Await(() => a.Refusals.Count == 2, 2_000, "A loss is reported");
         world.Check(a.Received.Contains(b.Sent[^1]), "A connection from a peer is read to its end");
     });
@@ -200,14 +200,14 @@ public sealed class BrokenLinkTests
         if (world.Pick(false, true))
         {
             // The peer starts anew in the table, and must remember the connection from it.
-            b.Process.Crash();
+            b.Process.Kill();
             b = new(world, 2, [], at: 8);
             b.Transport.AddPeer(a.Id, World.GetAddress(99));
             a.Transport.AddPeer(b.Id, b.Address);
             world.Run(200);
         }
 
-        b.Process.Crash();
+        b.Process.Kill();
         for (var losses = 0; losses < 2; losses++)
         {
             world.Run(300);

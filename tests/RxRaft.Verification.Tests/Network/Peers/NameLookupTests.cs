@@ -28,7 +28,7 @@ public sealed class NameLookupTests
         world.Check(a.Attempts.Count == 1, "The address that has worked comes first");
         world.Run(plan.MaxDelay + 100);
         world.Sockets.Names[Name.Host] = [First6];
-        b.Process.Crash();
+        b.Process.Kill();
         world.Run(300);
         world.Check(a.Refusals.Count == 0, "Only an address at which the peer has listened shows its end");
         world.Sockets.Names[Name.Host] = [First6, b.Process.Host];

@@ -38,7 +38,7 @@ internal sealed class HandoverCheck(Shop shop, Indexers indexers)
     {
         var (fault, now) = (incident.Fault, shop.Swarm.Now);
         if (fault == Faults.LeadershipTransfer) return Expect(0);
-        if (fault != Faults.Stop && fault != Faults.Kill && fault != Faults.Crash) return null;
+        if (fault != Faults.Stop && fault != Faults.KillProcess && fault != Faults.PowerOff) return null;
 
         var hasQuorum = shop.Swarm.Processes.Count(process => process is { IsNode: true, IsRunning: true }) >= 2;
         if (incident.Process.IsNode) return hasQuorum && !shares.ContainsKey(incident.Process) ? Expect(0) : null;

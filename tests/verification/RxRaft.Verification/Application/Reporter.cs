@@ -9,7 +9,7 @@ namespace RxRaft.Verification.Application;
 /// <summary>A group with one worker, in the last client. When that dies, only an alarm can help.</summary>
 internal sealed class Reporter(Shop shop)
 {
-    private static readonly Fault[] Deaths = [Faults.Crash, Faults.Kill, Faults.Pause, Faults.Isolation];
+    private static readonly Fault[] Deaths = [Faults.PowerOff, Faults.KillProcess, Faults.Pause, Faults.Isolation];
 
     private Job? latest;
     private int dataLossesAtWork;

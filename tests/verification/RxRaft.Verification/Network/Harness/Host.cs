@@ -72,6 +72,6 @@ internal class Host
         World.Check(World.Sockets.Listeners.Values.All(listener => listener.Process != Process), "Disposal closes the port");
         World.Check(Process.Tls is null or { IsDisposed: true }, "Disposal ends the watch of the certificates");
         World.Run(1);
-        Process.Crash();
+        Process.Kill();
     }
 }

@@ -46,7 +46,7 @@ internal sealed class Server : Peer
     public void Kill()
     {
         World.Check(!Node.Completion.IsFaulted, "No node halts", $"{Node.Completion.Exception}");
-        World.Pick<Action>(Process.Crash, Process.PowerOff)();
+        World.Pick<Action>(Process.Kill, Process.PowerOff)();
         Node.StopImmediately();
     }
 
