@@ -26,7 +26,7 @@ public sealed class AccessTests : IAsyncLifetime
     private string[] WithReader => [.. Secured, "Clients:guest:Read:0=settings"];
 
     public async Task InitializeAsync() => (await ToolRun.Run(
-        "certs", "--cluster", "flags", "--nodes", "2,1", "--shared", "--clients", "ada,shop,guest", "--out", GetPath(""))).Succeeds();
+        "certs", "--cluster", "flags", "--node-ids", "2,1", "--shared", "--clients", "ada,shop,guest", "--out", GetPath(""))).Succeeds();
 
     public async Task DisposeAsync() => await hosts.DisposeAsync();
 
@@ -232,7 +232,7 @@ public sealed class AccessTests : IAsyncLifetime
     {
         await StartNodeAsync(Secured);
 
-        (await RunAsAsync("ada", "can-roll-out", "--nodes", "2,3")).Fails(ExitCode.Refused, "first run rxraft remove 1");
+        (await RunAsAsync("ada", "can-roll-out", "--node-ids", "2,3")).Fails(ExitCode.Refused, "first run rxraft remove 1");
     }
 
     [Theory]

@@ -84,7 +84,7 @@ public sealed class MonitoringTests(MonitoringTests.Scrape scrape) : IClassFixtu
         {
             await using var replicas = new Replicas();
             var tls = replicas.GetPath("tls");
-            (await ToolRun.Run("certs", "--cluster", "flags", "--nodes", "1,2,3", "--out", tls)).Succeeds();
+            (await ToolRun.Run("certs", "--cluster", "flags", "--node-ids", "1,2,3", "--out", tls)).Succeeds();
             foreach (var id in replicas.Ids)
                 await replicas.Start(id, $"Tls:CertificatePath={tls}/node-{id.Value}.pem", $"Tls:PrivateKeyPath={tls}/node-{id.Value}.key",
                     $"Tls:CertificateAuthorityPath={tls}/ca.pem");

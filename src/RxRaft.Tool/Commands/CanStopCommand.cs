@@ -27,7 +27,7 @@ internal static class CanStopCommand
 
     public static Command CreateForRollout()
     {
-        var nodes = new Option<string[]>("--nodes") { Description = "The nodes that will run afterwards, such as 1,2,3.", Required = true };
+        var nodes = new Option<string[]>("--node-ids") { Description = "All nodes that run afterwards, such as 1,2,3.", Required = true };
         return new Command("can-roll-out", "Check that each voter could restart now, and that none would be left out.") { nodes }
             .WithConnectionOptions()
             .WithAction(async (input, output, cancellationToken) =>

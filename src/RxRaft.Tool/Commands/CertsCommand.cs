@@ -12,7 +12,7 @@ internal static class CertsCommand
     public static Command Create()
     {
         var cluster = new Option<string>("--cluster") { Description = "The name of the cluster.", Required = true };
-        var nodes = new Option<string[]>("--nodes") { Description = "The nodes to add or renew, such as 1,2,3." };
+        var nodes = new Option<string[]>("--node-ids") { Description = "The nodes to add or renew, such as 1,2,3." };
         var shared = new Option<bool>("--shared") { Description = "Give all these nodes one certificate, as a StatefulSet needs." };
         var clients = new Option<string[]>("--clients") { Description = "The clients and operators to add or renew, such as shop,ada." };
         var folder = new Option<string>("--out") { Description = "The directory. An authority in it is used again.", Required = true };
@@ -24,7 +24,7 @@ internal static class CertsCommand
                 var name = ParseCluster(input.GetRequiredValue(cluster));
                 var subjects = ListSubjects(name, [.. ids], input.GetValue(shared), SplitValues(input.GetValue(clients)));
                 var (path, lifetime) = (input.GetRequiredValue(folder), input.GetValue(days) ?? DefaultDays);
-                if (subjects is []) throw new ToolException(ExitCode.Usage, "--nodes is empty: list ids, such as 1,2,3, or give --clients");
+                if (subjects is []) throw new ToolException(ExitCode.Usage, "--node-ids is empty: list some, as in 1,2, or give --clients");
                 if (path.Length == 0 || File.Exists(path)) throw new ToolException(ExitCode.Usage, $"--out is '{path}': name a directory");
                 if (lifetime is 0 or > CertificateDirectory.AuthorityDays)
                     throw new ToolException(ExitCode.Usage, $"--days is {lifetime}, but must be 1 to {CertificateDirectory.AuthorityDays}");

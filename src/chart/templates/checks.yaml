@@ -41,6 +41,6 @@ metadata:
   {{- include "rxraft.jobMetadata" (dict "root" $ "annotations" $hook) | nindent 2 }}
 spec:
   backoffLimit: 0
-  {{- $args := list "can-roll-out" "--nodes" (seq (int .Values.voters) | replace " " ",") }}
+  {{- $args := list "can-roll-out" "--node-ids" (seq (int .Values.voters) | replace " " ",") }}
   template: {{- include "rxraft.toolPod" (dict "root" . "args" $args) | nindent 4 }}
 {{- end }}

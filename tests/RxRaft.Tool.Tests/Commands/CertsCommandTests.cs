@@ -89,7 +89,7 @@ public sealed class CertsCommandTests : IAsyncLifetime
     [Theory]
     [InlineData("a b", "1", "1", "--cluster: A cluster name may contain only")]
     [InlineData("a", "1,0", "1", "'0' is not the id of a node")]
-    [InlineData("a", ",", "1", "--nodes is empty")]
+    [InlineData("a", ",", "1", "--node-ids is empty")]
     [InlineData("a", "1", "0", "--days is 0")]
     [InlineData("a", "1", "99999999999", "must be 1 to 3650")]
     public async Task Bad_arguments_create_nothing(string cluster, string nodes, string days, string error)
@@ -114,5 +114,5 @@ public sealed class CertsCommandTests : IAsyncLifetime
     }
 
     private Task<ToolRun> Run(string cluster = "flags", string nodes = "1,2,3", string days = "9") =>
-        ToolRun.Run("certs", "--cluster", cluster, "--nodes", nodes, "--out", GetPath(""), "--days", days);
+        ToolRun.Run("certs", "--cluster", cluster, "--node-ids", nodes, "--out", GetPath(""), "--days", days);
 }

@@ -54,7 +54,7 @@ public sealed class RunningClusterTests : IAsyncLifetime
 
     [Fact]
     public async Task Healthy_cluster_may_roll_out_also_with_more_nodes() =>
-        (await replicas.RunAt(S1, "can-roll-out", "--nodes", "1,2,3,4,5")).Succeeds("The nodes may restart");
+        (await replicas.RunAt(S1, "can-roll-out", "--node-ids", "1,2,3,4,5")).Succeeds("The nodes may restart");
 
     [Fact]
     public async Task Status_and_dashboard_show_the_clients_of_the_other_members_once()

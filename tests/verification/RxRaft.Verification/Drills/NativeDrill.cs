@@ -23,7 +23,7 @@ internal sealed class NativeDrill(DrillSite site, string program) : Drill(
 
     protected override async Task RehearseAsync()
     {
-        await RunToolAsync("certs --cluster ledger --nodes 1,2,3 --clients shop --out tls", Done, "Created an authority");
+        await RunToolAsync("certs --cluster ledger --node-ids 1,2,3 --clients shop --out tls", Done, "Created an authority");
         foreach (var node in Nodes.Take(2)) node.NativeProgram = program;
         await StartUnderLoadAsync();
         Expect(await Native.SendAsync("/live"), 200, "^native$");

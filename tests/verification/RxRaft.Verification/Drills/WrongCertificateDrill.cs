@@ -20,7 +20,7 @@ internal sealed class WrongCertificateDrill(DrillSite site) : Drill(site, size: 
     protected override async Task RehearseAsync()
     {
         BeginStep("Create an authority and certificates");
-        await RunToolAsync("certs --cluster ledger --nodes 1,2,3 --out tls", Done, "Created an authority");
+        await RunToolAsync("certs --cluster ledger --node-ids 1,2,3 --out tls", Done, "Created an authority");
         await StartUnderLoadAsync();
 
         var node = await FindLeaderAsync(Nodes);
@@ -55,7 +55,7 @@ internal sealed class WrongCertificateDrill(DrillSite site) : Drill(site, size: 
     private string GetFile(ServiceNode node, string extension) => Site.GetPath($"tls/node-{node.Id}.{extension}");
 
     private Task RenewAsync(ServiceNode node) =>
-        RunToolAsync($"certs --cluster ledger --nodes {node.Id} --out tls", Done, $"Settings of {node}");
+        RunToolAsync($"certs --cluster ledger --node-ids {node.Id} --out tls", Done, $"Settings of {node}");
 
     /// <summary>Issues the node's certificate again, with the same key and names, as an authority for web servers would.</summary>
     private void RenewWithoutClientAuth(ServiceNode node)
