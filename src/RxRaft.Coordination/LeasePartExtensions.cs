@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Diagnostics.Metrics;
+using System.Linq;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -18,10 +19,11 @@ public static class LeasePartExtensions
     /// <summary>Adds a part as <c>AddPart</c> does, and a <see cref="LeaseKeeper"/> whose key is the name of the part.</summary>
     /// <param name="builder">From <c>AddRaft</c> or <c>AddRaftClient</c>.</param>
     /// <param name="part">Its state machine must be an <see cref="ILeaseStateMachine{TState, TCommand, TResult}"/>.</param>
-    /// <param name="options">For the leases of this process; null for the defaults.</param>
+    /// <param name="options">For the leases of this process; null for those of another call, or else the defaults.</param>
     /// <param name="configure">Adds outboxes, alarms and a drain. Called at once for a node; for a client, only by its local voter.</param>
     /// <exception cref="ArgumentException">The state machine has no leases, or its number of renewals is out of range.</exception>
-    /// <exception cref="InvalidOperationException">The part was already added.</exception>
+    /// <exception cref="InvalidOperationException">Another call has passed other options, or a part with the same types.</exception>
+    /// <remarks>A further call with the same instance of the part only adds its options.</remarks>
     public static TBuilder AddLeasePart<TBuilder, TState, TCommand, TResult>(
         this TBuilder builder, RaftPart<TState, TCommand, TResult> part, LeaseOptions? options = null,
         Action<RaftPartBuilder<TState, TCommand, TResult>>? configure = null)
@@ -33,20 +35,35 @@ public static class LeasePartExtensions
             throw new ArgumentException(
                 $"The part '{part.Name}' cannot have leases: implement ILeaseStateMachine, with 3 to 100 renewals", nameof(part));
 
+        var chosen = builder.Services.Where(one => one.ServiceType == typeof(ChosenOptions))
+            .Select(one => (ChosenOptions)one.ImplementationInstance!).FirstOrDefault(one => one.Part == part);
+        if (chosen is not null)
+        {
+            if (options is null || (chosen.Value ??= options) == options) return builder;
+
+            throw new InvalidOperationException($"The {part.Name} got both {chosen.Value} and {options}: pass their options in one call");
+        }
+
+        builder.Services.AddSingleton(chosen = new(part) { Value = options });
         var guarded = new RaftPart<TState, TCommand, TResult>(part.Name, machine, part.Queries)
         {
             Describe = part.Describe,
             Admit = (command, client) => machine.IsAllowed(command, client.Owns) ? command : client.RefuseForeignLease(),
         };
-        var registration = new Registration<TState, TCommand, TResult>(guarded, machine, options ?? new());
+        var registration = new Registration<TState, TCommand, TResult>(guarded, machine, () => chosen.Value ?? new());
         configure ??= _ => { };
         if (builder is RaftBuilder node) registration.AddToNode(node, configure);
         else registration.AddToClient(builder, configure);
         return builder;
     }
 
+    private sealed record ChosenOptions(RaftPart Part)
+    {
+        public LeaseOptions? Value { get; set; }
+    }
+
     private sealed class Registration<TState, TCommand, TResult>(
-        RaftPart<TState, TCommand, TResult> part, ILeaseStateMachine<TState, TCommand, TResult> machine, LeaseOptions options)
+        RaftPart<TState, TCommand, TResult> part, ILeaseStateMachine<TState, TCommand, TResult> machine, Func<LeaseOptions> getOptions)
     {
         public void AddToClient(RaftClusterBuilder builder, Action<RaftPartBuilder<TState, TCommand, TResult>> configure) => builder
             .AddPart(_ => part, addToLocalVoter: (voter, _) => AddToNode(voter, configure)).Services
@@ -85,7 +102,7 @@ public static class LeasePartExtensions
             var process = provider.GetRequiredService<RaftProcess>();
             var client = (RaftClient<TState, TCommand, TResult>)provider.GetRequiredService<IRaftClient<TState, TCommand, TResult>>();
             var connection = LeaseConnection.ForRemote(client, machine, process.LeaseScheduler);
-            return CreateKeeper(connection, client.Sender.Pool.Ids.Create(), process, options);
+            return CreateKeeper(connection, client.Sender.Pool.Ids.Create(), process, getOptions());
         }
 
         private LeaseKeeper CreateLocalKeeper(IServiceProvider provider)
@@ -96,6 +113,7 @@ public static class LeasePartExtensions
             var nodeBound = provider.GetRequiredService<IOptions<RaftOptions>>().Value.Protocol.ClockDriftBound;
             var connection =
                 LeaseConnection.Create(monitor.RenewAtLeaderAsync, client.ProposeInternalAsync, machine, process.LeaseScheduler);
+            var options = getOptions();
             var leases = options with { ClockDriftBound = Math.Max(options.ClockDriftBound, nodeBound) };
             return CreateKeeper(connection, process.CreateId(), process, leases);
         }

@@ -16,18 +16,15 @@ public static class RaftWorkersExtensions
 {
     /// <summary>Adds the part <c>workers</c>. Services can then inject <see cref="RaftWorkers"/>. Every node must call this.</summary>
     /// <param name="builder">From <c>AddRaft</c> or <c>AddRaftClient</c>.</param>
-    /// <param name="options">For the members in this process; null for the defaults.</param>
-    /// <exception cref="InvalidOperationException">There are options, but the workers were already added.</exception>
+    /// <param name="options">For the members in this process; null for those of another call, or else the defaults.</param>
+    /// <exception cref="InvalidOperationException">Another call has passed other options.</exception>
     /// <remarks>The members of the process leave their groups as soon as the host begins to stop.</remarks>
     public static TBuilder AddWorkers<TBuilder>(this TBuilder builder, LeaseOptions? options = null) where TBuilder : RaftClusterBuilder
     {
-        ArgumentNullException.ThrowIfNull(builder);
-        var isAdded = WorkerRegistration.Find(builder.Services) is not null;
-        if (isAdded && options is not null)
-            throw new InvalidOperationException("The workers were already added: pass their options once, before any job or singleton");
-        if (isAdded) return builder;
+        if (WorkerRegistration.Find(builder.AddLeasePart(WorkersPart.Instance, options, ConfigureNode).Services) is not null)
+            return builder;
 
-        builder.AddLeasePart(WorkersPart.Instance, options, ConfigureNode).Services
+        builder.Services
             .AddSingleton(new WorkerRegistration(builder))
             .AddSingleton(CreateWorkers)
             .AddSingleton(provider => new StoppingWork(provider.GetRequiredService<RaftWorkers>().GetLongestStoppingTime))

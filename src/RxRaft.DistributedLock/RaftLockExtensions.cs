@@ -14,14 +14,14 @@ public static class RaftLockExtensions
 {
     /// <summary>Adds the part <c>locks</c>, and a <see cref="RaftLockProvider"/>, also as its three interfaces.</summary>
     /// <param name="builder">From <c>AddRaft</c> or <c>AddRaftClient</c>. Every node must add the locks.</param>
-    /// <param name="options">For the locks of this process; null for the defaults.</param>
-    /// <exception cref="InvalidOperationException">There are options, but the locks were already added.</exception>
+    /// <param name="options">For the locks of this process; null for those of another call, or else the defaults.</param>
+    /// <exception cref="InvalidOperationException">Another call has passed other options.</exception>
     public static TBuilder AddLocks<TBuilder>(this TBuilder builder, LeaseOptions? options = null) where TBuilder : RaftClusterBuilder
     {
-        ArgumentNullException.ThrowIfNull(builder);
-        if (options is null && builder.Services.Any(service => service.ServiceType == typeof(LockMetrics))) return builder;
+        var services = builder.AddLeasePart(LockStateMachine.Part, options).Services;
+        if (services.Any(service => service.ServiceType == typeof(LockMetrics))) return builder;
 
-        var services = builder.AddLeasePart(LockStateMachine.Part, options).Services
+        services
             .AddSingleton(provider => new LockMetrics(provider.GetService<IMeterFactory>(), provider.GetRequiredService<ILoggerFactory>()))
             .AddSingleton(CreateProvider)
             .AddSingleton<IDistributedLockProvider>(provider => provider.GetRequiredService<RaftLockProvider>())

@@ -14,12 +14,12 @@ namespace RxRaft.DistributedLock;
 public sealed class HostingTests
 {
     [Fact]
-    public void Each_module_may_add_the_locks_but_only_the_first_with_options()
+    public void Each_module_may_add_the_locks_but_not_with_different_options()
     {
-        var raft = new ServiceCollection().AddRaftClient(_ => { }).AddLocks(new()).AddLocks();
+        var raft = new ServiceCollection().AddRaftClient(_ => { }).AddLocks().AddLocks(new()).AddLocks().AddLocks(new());
 
         Assert.Single(raft.Services, service => service.ServiceType == typeof(RaftLockProvider));
-        Assert.Throws<InvalidOperationException>(() => raft.AddLocks(new()));
+        Assert.Throws<InvalidOperationException>(() => raft.AddLocks(new() { Lifetime = TimeSpan.FromSeconds(42) }));
     }
 
     [Fact]

@@ -126,7 +126,16 @@ public sealed class JobTests : JobScenario
         Assert.Throws<ArgumentException>("name", () => raft.AddJob<Report>("a/b", "@hourly"));
         Assert.Throws<ArgumentException>("cron", () => raft.AddJob<Report>("0 3 * * *", "swapped"));
         Assert.Throws<ArgumentException>("configure", () => raft.AddJob<Report>("b", "@daily", configure: job => job.MaxAttempts = 0));
-        Assert.Contains("before any job", Assert.Throws<InvalidOperationException>(() => raft.AddWorkers(new())).Message);
+    }
+
+    [Fact]
+    public void Options_of_the_workers_may_follow_a_job()
+    {
+        var lifetime = TimeSpan.FromSeconds(42);
+
+        Add("a", raft => raft.AddJob<Report>("report", "@daily").AddWorkers(new() { Lifetime = lifetime }).AddWorkers());
+
+        Assert.Equal(lifetime, Cluster.Invoke(Clients["a"], own => own.GetRequiredService<RaftWorkers>().Services.Leases.Lifetime));
     }
 
     [Fact]
