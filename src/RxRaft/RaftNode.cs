@@ -201,7 +201,7 @@ public class RaftNode : IAsyncDisposable
         Operators.TryTrustStorage(cancellationToken).ThrowIfFailed();
 
     /// <summary>
-    /// Activates the feature levels and parts that <see cref="ProtocolOptions.FeatureLevelLimit"/> holds back. <b>The previous release
+    /// Activates the feature levels and parts that <see cref="ProtocolOptions.HoldUpgrades"/> holds back. <b>The previous release
     /// cannot run after that.</b> Call it at the leader.
     /// </summary>
     /// <returns>Completes when all that the members support is active.</returns>

@@ -92,7 +92,7 @@ jobs:
   podAnnotations: {}
   podLabels: {}
 
-# As in the specification of a pod. Further options of the nodes are variables, such as Raft__FeatureLevelLimit.
+# As in the specification of a pod. Further options of the nodes are variables, such as Raft__HoldUpgrades.
 env: []
 envFrom: []
 volumes: []

@@ -25,8 +25,8 @@ public sealed record NodeInfo(
     /// <summary>Whether the node could upgrade its states when it last tried that.</summary>
     public UpgradeDryRunResult UpgradeDryRun { get; init; }
 
-    /// <summary>The node's <see cref="ProtocolOptions.FeatureLevelLimit"/>.</summary>
-    public int? FeatureLevelLimit { get; init; }
+    /// <summary>The node's <see cref="ProtocolOptions.HoldUpgrades"/>.</summary>
+    public bool HoldUpgrades { get; init; }
 
     /// <summary>The node's <see cref="ProtocolOptions.UseLeaseReads"/>.</summary>
     public bool ServesLeaseReads { get; init; }

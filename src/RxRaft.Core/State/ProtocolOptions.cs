@@ -49,10 +49,10 @@ public sealed record ProtocolOptions(
     public bool CheckReplay { get; init; } = true;
 
     /// <summary>
-    /// The highest feature level that the cluster may activate by itself, from 1. Once any state machine has reached it, all new levels and
-    /// parts wait for <c>rxraft finish-upgrade</c>. So 1 keeps a rollback possible with every release. Default: null, no limit.
+    /// Whether new feature levels and parts wait for <c>rxraft finish-upgrade</c>, so that each release can be rolled back until then.
+    /// One member with this option is enough. A new cluster then begins at its lowest levels. Default: false.
     /// </summary>
-    public int? FeatureLevelLimit { get; init; }
+    public bool HoldUpgrades { get; init; }
 
     /// <summary>
     /// The minimum time for which the cluster remembers an idempotency key that is proposed at this node. Callers may begin to repeat
@@ -171,7 +171,6 @@ public sealed record ProtocolOptions(
                 + "because followers would start elections between heartbeats"),
             (ClockDriftBound is not (>= 0 and < 1),
                 TextFormat.Invariant($"{nameof(ClockDriftBound)} is {ClockDriftBound}: it must be at least 0 and below 1")),
-            (FeatureLevelLimit < 1, TextFormat.Invariant($"{nameof(FeatureLevelLimit)} is {FeatureLevelLimit}: it must be at least 1")),
             (LeaderPriority < 0, TextFormat.Invariant($"{nameof(LeaderPriority)} is {LeaderPriority}: it must be at least 0")),
             (PreferredLeaderDelay <= TimeSpan.Zero || PreferredLeaderDelay > MaxAllowedTimeout,
                 $"{Describe(nameof(PreferredLeaderDelay), PreferredLeaderDelay)}: it must be above 0 ms and at most one day"),

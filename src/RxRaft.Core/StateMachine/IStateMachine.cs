@@ -44,7 +44,7 @@ public interface IStateMachine<TState, TCommand, TResult>
     /// <remarks>
     /// Raise it with every change that an older program would apply differently: a new command, member or rule. Keep the old behaviour for
     /// lower values of <see cref="ApplyContext.FeatureLevel"/>. The cluster activates a level when all members support it, unless
-    /// <see cref="ProtocolOptions.FeatureLevelLimit"/> holds it back.
+    /// <see cref="ProtocolOptions.HoldUpgrades"/> holds it back.
     /// </remarks>
     int MaxFeatureLevel => 1;
 

@@ -61,7 +61,7 @@ internal sealed class Site : Fleet, IDisposable
     /// <summary>By which factor the application has made the election timeouts longer; at least 1.</summary>
     public double Slowness { get; private set; } = 1;
 
-    public bool HasFeatureLevelLimit => Members.Exists(node => node.RunningNode?.State.Options.FeatureLevelLimit is not null);
+    public bool HoldsUpgrades => Members.Exists(node => node.RunningNode?.State.Options.HoldUpgrades == true);
 
     public ClientNetwork Network => SimulatedHosts.Of(Cluster).Network;
 

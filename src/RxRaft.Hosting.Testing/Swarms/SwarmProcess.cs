@@ -69,7 +69,7 @@ public sealed class SwarmProcess
     internal int KeepDownCount { get; set; }
 
     /// <summary>What the operator has set for the next starts; null to keep the option of the application.</summary>
-    internal int? FeatureLevelLimit { get; set; }
+    internal bool HoldUpgrades { get; set; }
 
     /// <summary>Whether its next starts have a later version of RxRaft.</summary>
     internal bool HasNextLibrary { get; set; }
@@ -136,8 +136,8 @@ public sealed class SwarmProcess
 
         // These logs contain durations in real time, which a seed does not repeat.
         services.AddLogging(logging => logging.AddFilter<SimulatedLog>("Microsoft.Extensions.Diagnostics.HealthChecks", LogLevel.None));
-        if (FeatureLevelLimit is { } limit)
-            services.PostConfigure<RaftOptions>(options => options.Protocol = options.Protocol with { FeatureLevelLimit = limit });
+        if (HoldUpgrades)
+            services.PostConfigure<RaftOptions>(options => options.Protocol = options.Protocol with { HoldUpgrades = true });
     }
 
     /// <summary>Tests a condition with each value of <see cref="HasNextRelease"/>, because not every seed has an upgrade.</summary>

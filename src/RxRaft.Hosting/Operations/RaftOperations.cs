@@ -87,8 +87,8 @@ public sealed class RaftOperations
         ExecuteAtLeaderAsync(new(OperatorRequest.ConfirmRestore), cancellationToken);
 
     /// <summary>
-    /// Activates the feature levels and parts that <see cref="ProtocolOptions.FeatureLevelLimit"/> holds back, without a restart.
-    /// <b>The previous release cannot run after that.</b> The limit stays, and holds the next release.
+    /// Activates the feature levels and parts that <see cref="ProtocolOptions.HoldUpgrades"/> holds back, without a restart.
+    /// <b>The previous release cannot run after that.</b> The option stays, and holds the next release.
     /// </summary>
     /// <exception cref="RaftRequestException">
     /// The request has failed, for example because a member has an older program or is down, or because <c>UpgradeState</c> fails.

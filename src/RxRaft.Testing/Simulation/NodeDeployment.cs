@@ -50,7 +50,7 @@ internal sealed class NodeDeployment(NodeId id, SimulatedClusterOptions options)
         return new(ClusterIdentity.None, new(startId), StartCount: 1, startId, ClusterMetadata.MaxLibraryLevel, timeouts, timeouts)
         {
             Parts = options.Parts,
-            FeatureLevelLimit = Protocol.FeatureLevelLimit,
+            HoldUpgrades = Protocol.HoldUpgrades,
             ServesLeaseReads = Protocol.UseLeaseReads,
             LeaderPriority = Protocol.LeaderPriority,
         };

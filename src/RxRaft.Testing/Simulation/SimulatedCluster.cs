@@ -148,9 +148,9 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     public void SetStateMachine<TState, TCommand, TResult>(NodeId node, IStateMachine<TState, TCommand, TResult> stateMachine) =>
         nodesById[node].Deployment.StartNode = nodeOptions => RaftNode.Run(nodeOptions, stateMachine);
 
-    /// <summary>Sets the <see cref="ProtocolOptions.FeatureLevelLimit"/> for the next starts of a node.</summary>
-    public void SetFeatureLevelLimit(NodeId node, int? limit) =>
-        nodesById[node].Deployment.Protocol = nodesById[node].Deployment.Protocol with { FeatureLevelLimit = limit };
+    /// <summary>Sets <see cref="ProtocolOptions.HoldUpgrades"/> for the next starts of a node.</summary>
+    public void SetHoldUpgrades(NodeId node, bool holds) =>
+        nodesById[node].Deployment.Protocol = nodesById[node].Deployment.Protocol with { HoldUpgrades = holds };
 
     /// <summary>Gives a node a later version of RxRaft, which understands the next library level, from its next start on.</summary>
     internal void Upgrade(NodeId node) => nodesById[node].Deployment.MaxLibraryLevel = ClusterMetadata.MaxLibraryLevel + 1;

@@ -19,7 +19,7 @@ internal static class MetadataEncoding
         Timeouts           = info.Timeouts == info.ConfiguredTimeouts ? null : ToProto(info.Timeouts),
         Parts              = info.Parts.Equals(NodeInfo.DefaultParts) ? null : ToProto(info.Parts),
         UpgradeDryRun      = (uint)info.UpgradeDryRun,
-        FeatureLevelLimit  = info.FeatureLevelLimit ?? 0,
+        HoldUpgrades       = info.HoldUpgrades,
         Address            = info.Address ?? "",
         ServesLeaseReads   = info.ServesLeaseReads,
         LeaderPriority     = info.LeaderPriority - 1,
@@ -33,7 +33,7 @@ internal static class MetadataEncoding
         {
             Parts             = proto.Parts is null ? NodeInfo.DefaultParts : FromProto(proto.Parts),
             UpgradeDryRun     = (UpgradeDryRunResult)Math.Min(proto.UpgradeDryRun, (uint)UpgradeDryRunResult.Failed),
-            FeatureLevelLimit = proto.FeatureLevelLimit > 0 ? proto.FeatureLevelLimit : null,
+            HoldUpgrades = proto.HoldUpgrades,
             ServesLeaseReads  = proto.ServesLeaseReads,
             LeaderPriority    = Math.Clamp(proto.LeaderPriority, -1, int.MaxValue - 1) + 1,
             Address           = proto.Address is "" ? null : proto.Address,

@@ -13,8 +13,7 @@ internal static class Releases
     public static NodeState Deploy(this NodeState state, params PartSupport[] parts) => Seq(S1, S2, S3).Fold(state, (current, member) =>
         current.WithMember(member, info => info with { Parts = parts, UpgradeDryRun = UpgradeDryRunResult.Passed }));
 
-    public static NodeState WithLimitAtS3(this NodeState state, int? limit) =>
-        state.WithMember(S3, info => info with { FeatureLevelLimit = limit });
+    public static NodeState WithHoldAtS3(this NodeState state) => state.WithMember(S3, info => info with { HoldUpgrades = true });
 
     public static Transition TryUpgrade(this NodeState state, string? problem = null) =>
         state.Process(new Input.UpgradeTried(state.Log.LastIndex, TimeSpan.Zero, Optional(problem)));

@@ -140,16 +140,16 @@ public sealed class FaultTests
     });
 
     [Fact]
-    public void Upgrade_reaches_the_nodes_first_and_then_lifts_their_limit()
+    public void Upgrade_reaches_the_nodes_first_and_then_lifts_their_hold()
     {
         List<string> starts = [];
 
         Swarm.Run(seed: 1, swarm => swarm.WithCounter().WithCounterClients(1).With(Faults.Upgrade).Always("seen", () =>
         {
-            starts.AddRange(swarm.Processes.Where(one => one.HasNextRelease).Select(one => $"{one}, limit {one.FeatureLevelLimit}"));
+            starts.AddRange(swarm.Processes.Where(one => one.HasNextRelease).Select(one => $"{one}, holds {one.HoldUpgrades}"));
             return true;
         }));
 
-        Assert.Equal(["S1, limit 1", "client 1, limit 1", "S1, limit "], starts.Distinct());
+        Assert.Equal(["S1, holds True", "client 1, holds True", "S1, holds False"], starts.Distinct());
     }
 }

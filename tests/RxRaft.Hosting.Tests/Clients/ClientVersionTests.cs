@@ -15,9 +15,9 @@ public sealed class ClientVersionTests : IAsyncLifetime
     private static readonly NodeId S1 = new(1);
 
     private readonly ServingCluster cluster;
-    private int? levelLimit;
+    private bool holdsUpgrades;
 
-    public ClientVersionTests() => cluster = new(1) { ConfigureNode = settings => settings with { FeatureLevelLimit = levelLimit } };
+    public ClientVersionTests() => cluster = new(1) { ConfigureNode = settings => settings with { HoldUpgrades = holdsUpgrades } };
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -68,13 +68,13 @@ public sealed class ClientVersionTests : IAsyncLifetime
     [Fact]
     public async Task Old_client_is_served_until_the_level_that_excludes_it_is_active()
     {
-        levelLimit = 1;
+        holdsUpgrades = true;
         await Start(new NewShop(minClientLevel: 2), level: 1);
         var client = cluster.Connect(new OldShop());
         var observation = client.States.LastAsync().ToTask();
         Assert.Equal(1, (await client.ProposeAsync(new())).Count);
 
-        levelLimit = null;
+        holdsUpgrades = false;
         await UpgradeTo(new NewShop(minClientLevel: 2));
         await cluster.Connect(new NewShop()).ProposeAsync(new());
 
@@ -103,7 +103,7 @@ public sealed class ClientVersionTests : IAsyncLifetime
     [InlineData(true)]
     public async Task New_command_is_rejected_until_its_level_is_active(bool isNodeNew)
     {
-        levelLimit = 1;
+        holdsUpgrades = true;
         if (isNodeNew) cluster.Start(S1, new NewShop());
         else cluster.Start(S1, new OldShop());
         var client = cluster.Connect(new NewShop());

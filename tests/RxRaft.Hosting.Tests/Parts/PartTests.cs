@@ -284,8 +284,8 @@ public sealed class PartTests
 
         test.Deploy(services => services.AddRaft(Limit, new Counter()).AddPart(Notes.Part), S1, S2, S3);
 
-        AssertRejected(RejectionCause.PartNotActive, "FeatureLevelLimit", () => Write(test, S1, "a"));
-        static void Limit(RaftOptions options) => options.Protocol = options.Protocol with { FeatureLevelLimit = 1 };
+        AssertRejected(RejectionCause.PartNotActive, "HoldUpgrades", () => Write(test, S1, "a"));
+        static void Limit(RaftOptions options) => options.Protocol = options.Protocol with { HoldUpgrades = true };
     }
 
     [Fact]

@@ -17,13 +17,13 @@ public sealed class UpgradeTests : IDisposable
     public void Dispose() => test.Dispose();
 
     [Theory]
-    [InlineData(null)]
-    [InlineData(1)]
-    public void Migration_that_throws_leaves_the_cluster_serving_and_the_rollback_works(int? limit)
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Migration_that_throws_leaves_the_cluster_serving_and_the_rollback_works(bool holds)
     {
         Set("Acme acme");
 
-        test.Deploy(Release(level: 2, limit), S1, S2, S3);
+        test.Deploy(Release(level: 2, holds), S1, S2, S3);
 
         Assert.Equal(1, Set("Acme acme Initech"));
         Assert.StartsWith("Upgrade failed", Status.UpgradeDescription, StringComparison.Ordinal);
@@ -88,7 +88,7 @@ public sealed class UpgradeTests : IDisposable
     [Fact]
     public void Bad_data_that_arrives_while_the_level_is_held_raises_the_alarm()
     {
-        test.Deploy(Release(level: 2, limit: 1), S1, S2, S3);
+        test.Deploy(Release(level: 2, holds: true), S1, S2, S3);
 
         Set("Acme");
         Set("Acme acme");
@@ -104,7 +104,7 @@ public sealed class UpgradeTests : IDisposable
     [InlineData(0.15)]
     public void Bad_data_that_arrives_just_before_the_level_rises_stops_no_node(double delay)
     {
-        test.Deploy(Release(level: 2, limit: 1), S1, S2, S3);
+        test.Deploy(Release(level: 2, holds: true), S1, S2, S3);
         Set("Acme");
         _ = test.Cluster[test.Leader].Operators.TryFinishUpgrade();
         test.Advance(delay);
@@ -116,22 +116,22 @@ public sealed class UpgradeTests : IDisposable
     }
 
     [Fact]
-    public void Operator_finishes_a_held_upgrade_and_the_same_limit_holds_the_next()
+    public void Operator_finishes_a_held_upgrade_and_the_same_option_holds_the_next()
     {
-        test.Deploy(Release(level: 2, limit: 1), S1, S2, S3);
+        test.Deploy(Release(level: 2, holds: true), S1, S2, S3);
         Assert.Matches("held.*'names' at level 2.*finish-upgrade", Status.UpgradeDescription);
 
         Finish();
 
         Assert.Null(Status.UpgradeDescription);
-        test.Deploy(Release(level: 3, limit: 1), S1, S2, S3);
+        test.Deploy(Release(level: 3, holds: true), S1, S2, S3);
         Assert.Equal(2, Set("acme"));
     }
 
     [Fact]
     public void Upgrade_cannot_be_finished_in_the_middle_of_its_rollout()
     {
-        test.Deploy(Release(level: 2, limit: 1), S1, S2);
+        test.Deploy(Release(level: 2, holds: true), S1, S2);
 
         AssertCannotFinish("missing at S3");
     }
@@ -139,18 +139,18 @@ public sealed class UpgradeTests : IDisposable
     [Fact]
     public void Request_that_was_refused_because_a_member_is_down_has_no_later_effect()
     {
-        test.Deploy(Release(level: 2, limit: 1), S1, S2, S3);
+        test.Deploy(Release(level: 2, holds: true), S1, S2, S3);
         var down = test.Follower;
         test.Cluster.KillProcess(down);
 
         AssertCannotFinish("not all members are ready");
-        test.Deploy(Release(level: 2, limit: 1), down);
+        test.Deploy(Release(level: 2, holds: true), down);
 
         Assert.Equal(1, Set("acme"));
     }
 
-    private static Action<IServiceCollection> Release(int level, int? limit = null) => services => services
-        .AddRaft(options => options.Protocol = options.Protocol with { FeatureLevelLimit = limit })
+    private static Action<IServiceCollection> Release(int level, bool holds = false) => services => services
+        .AddRaft(options => options.Protocol = options.Protocol with { HoldUpgrades = holds })
         .AddPart(new RaftPart<string, string, int>("names", new Names(level)));
 
     /// <returns>The level at which the command was applied.</returns>

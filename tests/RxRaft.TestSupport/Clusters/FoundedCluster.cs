@@ -40,7 +40,7 @@ public static class FoundedCluster
         var timeouts = GetTimeouts(settings);
         return new(Identity, new(node.Value), StartCount: 1, StartId: node.Value, ClusterMetadata.MaxLibraryLevel, timeouts, timeouts)
         {
-            FeatureLevelLimit = settings.FeatureLevelLimit,
+            HoldUpgrades = settings.HoldUpgrades,
             ServesLeaseReads = settings.UseLeaseReads,
         };
     }

@@ -27,7 +27,7 @@ internal static class Identification
             stored.Info.Cluster, stored.Info.Disk, stored.Info.StartCount + 1, startId, maxLibraryLevel, timeouts, timeouts)
         {
             Parts = parts,
-            FeatureLevelLimit = state.Options.FeatureLevelLimit,
+            HoldUpgrades = state.Options.HoldUpgrades,
             ServesLeaseReads = state.Options.UseLeaseReads,
             LeaderPriority = state.Options.LeaderPriority,
             Address = address,

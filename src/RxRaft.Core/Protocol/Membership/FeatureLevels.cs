@@ -6,15 +6,13 @@ namespace RxRaft.Protocol;
 /// </remarks>
 internal static class FeatureLevels
 {
-    private const int NoLimit = int.MaxValue;
-
     /// <summary>Returns the first entry of a term: a no-op, unless a new cluster has other state machines than the default.</summary>
     /// <remarks>The level must come before the first command, which would otherwise be applied with the rules of level 1.</remarks>
     public static Payload CreateFirstPayload(NodeState state)
     {
         if (state.LastLog != LogPosition.Zero) return Payload.Noop.Instance;
 
-        var first = Raise(state, state.Configuration.Metadata with { FeatureLevel = 0 }, GetLimit(state), isSelected: _ => true);
+        var first = Raise(state, state.Configuration.Metadata with { FeatureLevel = 0 }, HasHold(state), isSelected: _ => true);
         return first is { FeatureLevel: 1, Parts.Count: 0 }
             ? Payload.Noop.Instance
             : new Payload.Configure(state.Configuration with { Metadata = first });
@@ -30,22 +28,22 @@ internal static class FeatureLevels
     }
 
     /// <summary>Returns the metadata with all state machines and levels that every member supports.</summary>
-    public static ClusterMetadata GetSupported(NodeState state) => Raise(state, RaiseLibraryLevel(state), NoLimit, isSelected: _ => true);
+    public static ClusterMetadata GetSupported(NodeState state) => Raise(state, RaiseLibraryLevel(state), isHeld: false, _ => true);
 
-    /// <summary>Returns the metadata with the highest levels that the limits allow, but without a new state machine.</summary>
+    /// <summary>Returns the metadata with the highest levels unless upgrades are held, but without a new state machine.</summary>
     public static ClusterMetadata GetAllowed(NodeState state) => IsHeld(state)
         ? state.Configuration.Metadata
-        : Raise(state, RaiseLibraryLevel(state), GetLimit(state), part => IsActive(state, part));
+        : Raise(state, RaiseLibraryLevel(state), isHeld: false, part => IsActive(state, part));
 
     /// <summary>Returns the metadata with the new state machines that any member needs, if the oldest programs allow them.</summary>
     public static ClusterMetadata GetRequested(NodeState state)
     {
         var metadata = state.Configuration.Metadata;
-        var requested = Raise(state, metadata, GetLimit(state), part => !IsActive(state, part) && IsRequested(part));
+        var requested = Raise(state, metadata, HasHold(state), part => !IsActive(state, part) && IsRequested(part));
         if (requested == metadata || state.IsServicePaused) return metadata;
 
         var oldest = FindOldestMembers(state);
-        var isRefused = FindLimitingMembers(state).Exists(oldest.Contains) || FindFailedDryRuns(state).Exists(oldest.Contains);
+        var isRefused = FindHoldingMembers(state).Exists(oldest.Contains) || FindFailedDryRuns(state).Exists(oldest.Contains);
         var isTried = FindMembers(state, node => node.UpgradeDryRun == UpgradeDryRunResult.Passed).Exists(oldest.Contains);
         return isTried && !isRefused ? requested : metadata;
 
@@ -56,13 +54,9 @@ internal static class FeatureLevels
     public static Seq<PartLevel> GetChanges(NodeState state, ClusterMetadata target) =>
         target.ActiveParts.Filter(part => part.FeatureLevel > state.Configuration.Metadata.GetFeatureLevel(part.Name)).Strict();
 
-    /// <summary>Returns the members with a limit that any state machine has reached. Then nothing changes without an operator.</summary>
+    /// <summary>Returns the members that hold upgrades. Then nothing changes without an operator.</summary>
     /// <remarks>A release is rolled back as a whole, so one new level or part would be enough to prevent that.</remarks>
-    public static NodeIds FindLimitingMembers(NodeState state)
-    {
-        var highest = state.Configuration.Metadata.ActiveParts.Fold(1, (level, part) => Math.Max(level, part.FeatureLevel));
-        return FindMembers(state, node => node.FeatureLevelLimit <= highest);
-    }
+    public static NodeIds FindHoldingMembers(NodeState state) => FindMembers(state, node => node.HoldUpgrades);
 
     /// <summary>Returns the members whose programs support the least.</summary>
     /// <remarks>A part that they have is not new in the release of a canary, so that canary has no reason to hold it back.</remarks>
@@ -90,11 +84,11 @@ internal static class FeatureLevels
 
     /// <remarks>The first node of a restored cluster may be a canary, and must not shut the others out.</remarks>
     private static bool IsHeld(NodeState state) =>
-        !FindLimitingMembers(state).IsEmpty || state.IsServicePaused || !RestoredCluster.FindAwaitedPeers(state).IsEmpty;
+        !FindHoldingMembers(state).IsEmpty || state.IsServicePaused || !RestoredCluster.FindAwaitedPeers(state).IsEmpty;
 
     private static bool IsActive(NodeState state, string part) => state.Configuration.Metadata.GetFeatureLevel(part) > 0;
 
-    private static int GetLimit(NodeState state) => GetLowest(state, node => node.FeatureLevelLimit ?? NoLimit, ofUnknown: NoLimit);
+    private static bool HasHold(NodeState state) => !FindHoldingMembers(state).IsEmpty;
 
     private static ClusterMetadata RaiseLibraryLevel(NodeState state)
     {
@@ -103,17 +97,17 @@ internal static class FeatureLevels
         return level > metadata.LibraryLevel ? metadata with { LibraryLevel = level } : metadata;
     }
 
-    private static ClusterMetadata Raise(NodeState state, ClusterMetadata metadata, int limit, Func<string, bool> isSelected) =>
+    private static ClusterMetadata Raise(NodeState state, ClusterMetadata metadata, bool isHeld, Func<string, bool> isSelected) =>
         state.Identity.Info.Parts.Filter(part => isSelected(part.Name))
-            .Fold(metadata, (raised, part) => raised.RaiseLevel(part.Name, GetCommonLevel(state, part.Name, limit)));
+            .Fold(metadata, (raised, part) => raised.RaiseLevel(part.Name, GetCommonLevel(state, part.Name, isHeld)));
 
-    /// <summary>Returns the highest level of a state machine that all members support, if possible within a limit; 0 for none.</summary>
+    /// <summary>Returns the highest level of a state machine that all members support, or the lowest if it is held; 0 for none.</summary>
     /// <remarks>A member that has never run must not keep a new cluster from working, so it counts as having the lowest level.</remarks>
-    private static int GetCommonLevel(NodeState state, string part, int limit)
+    private static int GetCommonLevel(NodeState state, string part, bool isHeld)
     {
         var min = GetKnownMembers(state).Fold(1, (level, node) => Math.Max(level, node.FindPart(part)?.MinFeatureLevel ?? 1));
         var max = GetLowest(state, node => node.GetMaxFeatureLevel(part), ofUnknown: min);
-        return min > max ? 0 : Math.Clamp(limit, min, max);
+        return min > max ? 0 : isHeld ? min : max;
     }
 
     private static int GetLowest(NodeState state, Func<NodeInfo, int> getLevel, int ofUnknown) =>

@@ -16,7 +16,7 @@ internal static class UpgradeText
         var oldest = FeatureLevels.FindOldestMembers(state);
         var failed = FeatureLevels.FindFailedDryRuns(state).Filter(oldest.Contains);
         var obstacle = lacking.IsEmpty
-            ? FindObstacle(failed, FeatureLevels.FindLimitingMembers(state).Filter(oldest.Contains))
+            ? FindObstacle(failed, FeatureLevels.FindHoldingMembers(state).Filter(oldest.Contains))
             : $"not active, because it is missing at {TextFormat.Nodes(lacking)}: add it to every node";
         return obstacle.Case is string problem
             ? new RequestOutcome.Rejected(RejectionCause.PartNotActive, $"{PartLevel.Describe(part)} is {problem}")
@@ -33,9 +33,8 @@ internal static class UpgradeText
             return TextFormat.Invariant(
                 $"{tooOld.Count} of {members.Count} nodes cannot apply level {level} yet: upgrade {TextFormat.Nodes(tooOld)}");
 
-        var limiting = FeatureLevels.FindLimitingMembers(state)
-            .Union(FeatureLevels.FindMembers(state, node => node.FeatureLevelLimit < level));
-        var problem = FindObstacle(FeatureLevels.FindFailedDryRuns(state), limiting).IfNone($"not active yet: it will be {Condition}");
+        var holding = FeatureLevels.FindHoldingMembers(state);
+        var problem = FindObstacle(FeatureLevels.FindFailedDryRuns(state), holding).IfNone($"not active yet: it will be {Condition}");
         return TextFormat.Invariant($"feature level {level} is {problem}");
     }
 
@@ -47,10 +46,10 @@ internal static class UpgradeText
             return $"No rollback is possible: {TextFormat.Nodes(tooOld)} must get a release that supports what is already active, "
                 + $"which is {DescribeLevels(state.Configuration.Metadata.ActiveParts)}";
 
-        var limiting = FeatureLevels.FindLimitingMembers(state);
+        var holding = FeatureLevels.FindHoldingMembers(state);
         if (!FeatureLevels.FindFailedDryRuns(state).IsEmpty)
             return $"Upgrade failed: {DescribeUnfinished(state)}. After a correction, "
-                + (limiting.IsEmpty ? "the levels rise by themselves" : "the upgrade stays held");
+                + (holding.IsEmpty ? "the levels rise by themselves" : "the upgrade stays held");
         if (DescribeOldPrograms(state).Case is string problem) return $"Upgrade in progress: {problem}";
 
         var couldRise = FeatureLevels.GetSupported(state).UpgradeCount > state.Configuration.Metadata.UpgradeCount;
@@ -58,14 +57,14 @@ internal static class UpgradeText
             return $"Upgrade held since the restore, for {TextFormat.Nodes(awaited)}: start such a node, take it out of Peers, "
                 + "or run 'rxraft finish-upgrade'";
 
-        var target = limiting.IsEmpty ? FeatureLevels.GetAllowed(state) : FeatureLevels.GetSupported(state);
+        var target = holding.IsEmpty ? FeatureLevels.GetAllowed(state) : FeatureLevels.GetSupported(state);
         if (target == state.Configuration.Metadata) return None;
 
         var changes = FeatureLevels.GetChanges(state, target);
         var levels = changes.IsEmpty ? TextFormat.Invariant($"library level {target.LibraryLevel}") : DescribeLevels(changes);
-        return limiting.IsEmpty
+        return holding.IsEmpty
             ? $"Upgrade in progress: {levels} will be active {Condition}"
-            : $"Upgrade held by the FeatureLevelLimit of {TextFormat.Nodes(limiting)}: {levels}. "
+            : $"Upgrade held by HoldUpgrades at {TextFormat.Nodes(holding)}: {levels}. "
                 + "When you no longer need a rollback, run 'rxraft finish-upgrade'";
     }
 
@@ -96,10 +95,10 @@ internal static class UpgradeText
             + $"{TextFormat.Nodes(tooOld)}: deploy the same release to all members";
     }
 
-    private static Option<string> FindObstacle(NodeIds failed, NodeIds limiting)
+    private static Option<string> FindObstacle(NodeIds failed, NodeIds holding)
     {
         if (!failed.IsEmpty) return $"not active, because UpgradeState fails at {TextFormat.Nodes(failed)}";
-        if (!limiting.IsEmpty) return $"held back by the FeatureLevelLimit of {TextFormat.Nodes(limiting)}, until 'rxraft finish-upgrade'";
+        if (!holding.IsEmpty) return $"held back by HoldUpgrades at {TextFormat.Nodes(holding)}, until 'rxraft finish-upgrade'";
         return None;
     }
 }

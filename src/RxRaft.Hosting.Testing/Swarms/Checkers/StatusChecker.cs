@@ -87,7 +87,7 @@ internal sealed class StatusChecker(SwarmRun run)
         var ignoresCut = tolerance > 0 && tolerance == truth.MaxTolerance && Site.Members.Exists(node => node.Has(Faults.OneWayCut));
         if (!IsRight(tolerance) || ignoresCut) return $"says: {status.ToleranceDescription}";
 
-        var mayUpgrade = run.Rollout.HasBegun || Rollout.HasLowerLevel(status) || Site.HasFeatureLevelLimit
+        var mayUpgrade = run.Rollout.HasBegun || Rollout.HasLowerLevel(status) || Site.HoldsUpgrades
             || Site.Members.Exists(node => node.HasNextLibrary && !truth.IsWell(node));     // the leader may not have heard of it
         if (status.UpgradeDescription is { } upgrade && !mayUpgrade) return $"says: {upgrade}";
 

@@ -73,7 +73,7 @@ internal static class Disasters
         var backup = TakeBackup(run);
         var clone = run.AddStaging(incident.Random);
         var node = clone.Processes[0];
-        node.FeatureLevelLimit = run.Site.Members[0].FeatureLevelLimit;
+        node.HoldUpgrades = run.Site.Members[0].HoldUpgrades;
         Found(clone, node, backup, incident.Random, isClone: true);
 
         incident.OnTick = () => run.CheckSafety(clone.Swarm.Definition.CloneInvariants);

@@ -96,7 +96,7 @@ internal sealed class Operator(SwarmRun run) : IOperator
             Require("finish the upgrade", operations => operations.FinishUpgradeAsync());
             RequireStatus("see the end of the upgrade", status => status.UpgradeDescription is null && !Rollout.HasLowerLevel(status));
         }
-        if (Site.Members[0].HasNextLibrary && !run.Rollout.HasBegun && !Site.HasFeatureLevelLimit)
+        if (Site.Members[0].HasNextLibrary && !run.Rollout.HasBegun && !Site.HoldsUpgrades)
             RequireStatus("see the library level rise", status => status.LibraryLevel > ClusterMetadata.MaxLibraryLevel);
         if (!faults.Contains(Faults.MemberChange) || Site.Members.Count < 3) return;
 
@@ -249,7 +249,7 @@ internal sealed class Operator(SwarmRun run) : IOperator
     }
 
     private static void CopyRelease(SwarmProcess from, SwarmProcess to) =>
-        (to.HasNextRelease, to.FeatureLevelLimit) = (from.HasNextRelease, from.FeatureLevelLimit);
+        (to.HasNextRelease, to.HoldUpgrades) = (from.HasNextRelease, from.HoldUpgrades);
 
     /// <summary>Takes the ids from the tables of <c>rxraft parts</c>.</summary>
     private static async Task<List<(string Part, LeaseId Id)>> ListLeasesAsync(RaftOperations operations)

@@ -5,9 +5,6 @@ namespace RxRaft.Testing;
 /// <summary>The procedures of operations/upgrading.md. The application has two releases: the first and the next.</summary>
 internal sealed class Rollout(SwarmRun run)
 {
-    /// <summary>The limit that holds back every upgrade, whatever level is active.</summary>
-    private const int Limit = 1;
-
     /// <summary>For how long the operator watches a release before the next step.</summary>
     private static readonly TimeSpan BakeTime = TimeSpan.FromSeconds(8);
 
@@ -31,21 +28,21 @@ internal sealed class Rollout(SwarmRun run)
     {
         if (IsUpgraded) return;
 
-        Deploy(isNext: true, Limit);
+        Deploy(isNext: true, holdsLevel: true);
         run.Operator.RequireStatus("see the held upgrade", status => status.UpgradeDescription is not null || !HasLowerLevel(status));
         if (incident.Random.NextBool(0.4))
         {
-            run.Trace.Add("the operator restarts the nodes without the limit of the feature level");
-            run.Operator.Roll(Site.Members, node => node.FeatureLevelLimit = null);
+            run.Trace.Add("the operator restarts the nodes without HoldUpgrades");
+            run.Operator.Roll(Site.Members, node => node.HoldUpgrades = false);
             run.Operator.RequireStatus(
-                "see the levels rise", status => !HasLowerLevel(status) || Site.HasFeatureLevelLimit, unless: FailsAsExpected);
+                "see the levels rise", status => !HasLowerLevel(status) || Site.HoldsUpgrades, unless: FailsAsExpected);
         }
 
         run.Trace.Add("the operator finishes the upgrade");
         run.Operator.Require("finish the upgrade", operations => operations.FinishUpgradeAsync(), unless: FailsAsExpected);
 
         // A later recovery may go back to the old level, and must not be held there.
-        foreach (var node in Site.Members) node.FeatureLevelLimit = null;
+        foreach (var node in Site.Members) node.HoldUpgrades = false;
 
         bool FailsAsExpected() => incident.Fault.Alarms.Contains(AlarmKind.UpgradeFailed) && HasFailed;
     }
@@ -54,9 +51,8 @@ internal sealed class Rollout(SwarmRun run)
     {
         if (IsUpgraded) return;
 
-        int? limit = holdsLevel ? Limit : null;
-        Deploy(isNext: true, limit);
-        Deploy(isNext: false, limit);
+        Deploy(isNext: true, holdsLevel);
+        Deploy(isNext: false, holdsLevel);
         if (incident.Random.NextBool(0.5)) return;
 
         // A second attempt comes days later, and the nodes have compacted their logs by then.
@@ -66,14 +62,14 @@ internal sealed class Rollout(SwarmRun run)
     }
 
     /// <summary>Clients get the next release after the nodes, and lose it before them.</summary>
-    public void Deploy(bool isNext, int? limit = null)
+    public void Deploy(bool isNext, bool holdsLevel = false)
     {
         HasBegun = true;
-        run.Trace.Add($"the operator deploys the {(isNext ? "next" : "first")} release{(limit is null ? "" : ", and holds the levels")}");
+        run.Trace.Add($"the operator deploys the {(isNext ? "next" : "first")} release{(holdsLevel ? ", and holds the levels" : "")}");
         run.Operator.Roll([.. Site.Deployed.OrderBy(process => process.IsNode != isNext)], process =>
         {
             process.HasNextRelease = isNext;
-            process.FeatureLevelLimit = limit;
+            process.HoldUpgrades = holdsLevel;
         });
         run.Wait(BakeTime);
     }

@@ -4,7 +4,7 @@ namespace RxRaft.Testing;
 
 /// <summary>A rolling upgrade to a program with a higher feature level, as the operator's guide describes it.</summary>
 /// <remarks>
-/// First the level is held back, and nodes change between both programs. Then the limit is lifted, and nodes are only upgraded.
+/// First the level is held back, and nodes change between both programs. Then the hold is lifted, and nodes are only upgraded.
 /// The level must rise in the end, but only when all members allow it.
 /// </remarks>
 internal sealed class FeatureUpgrade
@@ -12,54 +12,54 @@ internal sealed class FeatureUpgrade
     private readonly SimulatedCluster cluster;
     private readonly IProgramVersions versions;
     private readonly SeededRandom random;
-    private readonly NodeIds limitedNodes;
-    private NodeIds readyNodes = [];        // they run the new program without a limit
+    private readonly NodeIds holdingNodes;
+    private NodeIds readyNodes = [];        // they run the new program and hold no upgrades
     private bool isHeldBack;
     private bool hasCommitted;
 
     /// <param name="cluster">A cluster that has not started. It has the old program.</param>
     /// <param name="versions">The two programs.</param>
-    /// <param name="mayLoseMembers">If so, all nodes get the limit. Otherwise one member is enough.</param>
-    /// <param name="random">Chooses the nodes, and when the limit is lifted.</param>
+    /// <param name="mayLoseMembers">If so, all nodes hold upgrades. Otherwise one member is enough.</param>
+    /// <param name="random">Chooses the nodes, and when the hold is lifted.</param>
     public FeatureUpgrade(SimulatedCluster cluster, IProgramVersions versions, bool mayLoseMembers, SeededRandom random)
     {
         (this.cluster, this.versions, this.random) = (cluster, versions, random);
         isHeldBack = random.NextBool(0.6);
-        limitedNodes = NodeSet.From(mayLoseMembers ? cluster.Nodes : cluster.Options.Configuration.Members.Take(1));
+        holdingNodes = NodeSet.From(mayLoseMembers ? cluster.Nodes : cluster.Options.Configuration.Members.Take(1));
         cluster.Events.Subscribe(simulationEvent =>
         {
             if (simulationEvent is SimulationEvent.Stepped(_, _, var before, var step)) OnStep(before, step.State);
         });
     }
 
-    /// <summary>Restarts some nodes with another program or limit.</summary>
+    /// <summary>Restarts some nodes with another program or hold.</summary>
     public void Continue()
     {
         foreach (var node in cluster.Nodes.Where(node => (isHeldBack || !readyNodes.Contains(node)) && random.NextBool(0.7)).ToList())
         {
             // The first leader of a cluster may begin at the new level, by what it has last heard of the members.
             var isRollback = isHeldBack && hasCommitted && random.NextBool(0.3);
-            Deploy(node, isNew: !isRollback, hasLimit: isHeldBack && limitedNodes.Contains(node));
+            Deploy(node, isNew: !isRollback, holds: isHeldBack && holdingNodes.Contains(node));
         }
 
         isHeldBack &= random.NextBool(0.4);
     }
 
-    /// <summary>Upgrades the remaining nodes, and lifts all limits.</summary>
+    /// <summary>Upgrades the remaining nodes, and lifts all holds.</summary>
     public void Finish()
     {
-        foreach (var node in cluster.Nodes.Where(node => !readyNodes.Contains(node)).ToList()) Deploy(node, isNew: true, hasLimit: false);
+        foreach (var node in cluster.Nodes.Where(node => !readyNodes.Contains(node)).ToList()) Deploy(node, isNew: true, holds: false);
     }
 
     /// <summary>Whether the leader has committed the new level.</summary>
     public bool IsComplete(SimulatedCluster current) =>
         current.Leader.Exists(leader => current.GetState(leader).CommittedMetadata.FeatureLevel == versions.NewLevel);
 
-    private void Deploy(NodeId node, bool isNew, bool hasLimit) => cluster.Redeploy(node, () =>
+    private void Deploy(NodeId node, bool isNew, bool holds) => cluster.Redeploy(node, () =>
     {
         versions.Install(cluster, node, isNew);
-        cluster.SetFeatureLevelLimit(node, hasLimit ? versions.NewLevel - 1 : null);
-        readyNodes = isNew && !hasLimit ? readyNodes.TryAdd(node) : readyNodes.Remove(node);
+        cluster.SetHoldUpgrades(node, holds);
+        readyNodes = isNew && !holds ? readyNodes.TryAdd(node) : readyNodes.Remove(node);
     });
 
     private void OnStep(NodeState before, NodeState after)
@@ -68,7 +68,7 @@ internal sealed class FeatureUpgrade
         if (after.Role is not Role.Leader || !HasNewLevel(after) || HasNewLevel(before)) return;
 
         if (after.Configuration.MemberSet.Except(readyNodes) is { IsEmpty: false } unready)
-            versions.Fail($"{after.Self} has raised the level, although {TextFormat.Nodes(unready)} had the old program or a limit");
+            versions.Fail($"{after.Self} has raised the level, although {TextFormat.Nodes(unready)} had the old program or a hold");
     }
 
     private bool HasNewLevel(NodeState state) => state.Configuration.Metadata.FeatureLevel == versions.NewLevel;

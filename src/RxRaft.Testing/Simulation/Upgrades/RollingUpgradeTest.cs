@@ -54,14 +54,14 @@ public static class RollingUpgradeTest
         int level, ulong seed)
     {
         var skipped = new SkippedTime();
-        var oldProgram = new RecordingStateMachine<TOldState, TOldCommand, TOldResult>(oldVersion, skipped);
+        var oldProgram = new RecordingStateMachine<TOldState, TOldCommand, TOldResult>(oldVersion, skipped, level);
         var newProgram = new RecordingStateMachine<TState, TCommand, TResult>(newVersion, skipped);
         var options = SimulatedClusterOptions.Create(nodes: 3, seed).WithStateMachine(oldProgram) with
         {
             Protocol = ProtocolOptions.Paper with
             {
                 Snapshots = new() { Entries = 2 * CommandsPerStep - 1, TrailingEntries = 0 },
-                FeatureLevelLimit = oldProgram.MinFeatureLevel,
+                HoldUpgrades = true,
             },
         };
         using var cluster = new SimulatedCluster(options, new HistoricalScheduler(Start)).Start();
@@ -73,18 +73,18 @@ public static class RollingUpgradeTest
         SendCommands();
         if (level > oldProgram.MinFeatureLevel)
         {
-            Deploy(isNew: false, limit: level);
+            Deploy(isNew: false, holds: false);
             WaitForSnapshotsAt(level);
         }
 
-        Deploy(isNew: true, limit: level);
-        Deploy(isNew: false, limit: level);
-        Deploy(isNew: true, limit: null);
+        Deploy(isNew: true, holds: true);
+        Deploy(isNew: false, holds: true);
+        Deploy(isNew: true, holds: false);
         WaitForSnapshotsAt(newProgram.MaxFeatureLevel);
-        Deploy(isNew: true, limit: null);
+        Deploy(isNew: true, holds: false);
         return new([.. oldProgram.NeverCompared.Union(newProgram.NeverApplied).Order(StringComparer.Ordinal)], cluster.Now + skipped.Total);
 
-        void Deploy(bool isNew, int? limit)
+        void Deploy(bool isNew, bool holds)
         {
             foreach (var node in cluster.Nodes)
             {
@@ -93,7 +93,7 @@ public static class RollingUpgradeTest
                 upgraded[node] = isNew;
                 if (isNew) cluster.SetStateMachine(node, newProgram);
                 else cluster.SetStateMachine(node, oldProgram);
-                cluster.SetFeatureLevelLimit(node, limit);
+                cluster.SetHoldUpgrades(node, holds);
                 cluster.Restart(node);
                 RepeatKeys(node);
                 SendCommands();

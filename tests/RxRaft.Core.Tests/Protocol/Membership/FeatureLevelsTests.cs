@@ -32,37 +32,26 @@ public sealed class FeatureLevelsTests
     }
 
     [Fact]
-    public void New_cluster_begins_at_the_lowest_level_of_its_program_if_the_limit_is_below_that()
+    public void New_cluster_begins_at_the_lowest_level_of_its_program_if_upgrades_are_held()
     {
-        var candidate = Given.Candidate().Deploy(MainUpTo(4) with { MinFeatureLevel = 3 }).WithLimitAtS3(1);
+        var candidate = Given.Candidate().Deploy(MainUpTo(4) with { MinFeatureLevel = 3 }).WithHoldAtS3();
 
         Assert.Equal(3, candidate.Receive(S2, Messages.VoteGranted(4)).State.Configuration.Metadata.FeatureLevel);
     }
 
     [Theory]
-    [InlineData(2, null, 2)]
-    [InlineData(1, null, 1)]
-    [InlineData(3, 1, 1)]
-    [InlineData(3, 2, 2)]
-    [InlineData(4, null, 3)]
-    public void Leader_activates_the_levels_that_all_members_allow(int maxOfS3, int? limitOfS3, int expected)
+    [InlineData(2, false, 2)]
+    [InlineData(1, false, 1)]
+    [InlineData(3, true, 1)]
+    [InlineData(4, false, 3)]
+    public void Leader_activates_the_levels_that_all_members_allow(int maxOfS3, bool holds, int expected)
     {
         var upgraded = leader.Deploy(Main, Locks).RunUpgrade().Deploy(MainUpTo(3), LocksUpTo(3))
-            .WithMember(S3, info => info with { Parts = [MainUpTo(maxOfS3), LocksUpTo(maxOfS3)], FeatureLevelLimit = limitOfS3 });
+            .WithMember(S3, info => info with { Parts = [MainUpTo(maxOfS3), LocksUpTo(maxOfS3)], HoldUpgrades = holds });
 
         var metadata = upgraded.RunUpgrade().Configuration.Metadata;
 
         Assert.Equal((expected, expected), (metadata.FeatureLevel, metadata.GetFeatureLevel(Locks.Name)));
-    }
-
-    [Fact]
-    public void Limit_that_one_state_machine_has_reached_holds_the_others_too()
-    {
-        var before = leader.Deploy(Main, Locks with { MaxFeatureLevel = 2 }).RunUpgrade();
-
-        var after = before.Deploy(MainUpTo(2), LocksUpTo(3)).WithLimitAtS3(2).RunUpgrade();
-
-        Assert.Equal(before.Configuration.Metadata, after.Configuration.Metadata);
     }
 
     [Fact]
@@ -89,12 +78,12 @@ public sealed class FeatureLevelsTests
     }
 
     [Theory]
-    [InlineData(null, UpgradeDryRunResult.Failed)]
-    [InlineData(1, UpgradeDryRunResult.Passed)]
-    public void Canary_does_not_hold_back_a_part_that_the_previous_release_has(int? limit, UpgradeDryRunResult dryRun)
+    [InlineData(false, UpgradeDryRunResult.Failed)]
+    [InlineData(true, UpgradeDryRunResult.Passed)]
+    public void Canary_does_not_hold_back_a_part_that_the_previous_release_has(bool holds, UpgradeDryRunResult dryRun)
     {
         var mixed = leader.Deploy(Main, Locks)
-            .WithMember(S3, info => info with { Parts = [MainUpTo(2), Locks], FeatureLevelLimit = limit, UpgradeDryRun = dryRun });
+            .WithMember(S3, info => info with { Parts = [MainUpTo(2), Locks], HoldUpgrades = holds, UpgradeDryRun = dryRun });
 
         Assert.IsType<RequestOutcome.Busy>(UpgradeText.RefuseInactivePart(mixed, Locks.Name));
         Assert.Equal([new("locks", 1)], mixed.RunUpgrade().Configuration.Metadata.Parts);
@@ -130,13 +119,13 @@ public sealed class FeatureLevelsTests
     }
 
     [Theory]
-    [InlineData(false, null, UpgradeDryRunResult.None, "missing at S3")]
-    [InlineData(true, 1, UpgradeDryRunResult.Passed, "FeatureLevelLimit of S3")]
-    [InlineData(true, null, UpgradeDryRunResult.Failed, "UpgradeState fails at S3")]
-    public void Rejection_names_the_member_that_holds_a_part_back(bool hasPart, int? limit, UpgradeDryRunResult dryRun, string text)
+    [InlineData(false, false, UpgradeDryRunResult.None, "missing at S3")]
+    [InlineData(true, true, UpgradeDryRunResult.Passed, "HoldUpgrades at S3")]
+    [InlineData(true, false, UpgradeDryRunResult.Failed, "UpgradeState fails at S3")]
+    public void Rejection_names_the_member_that_holds_a_part_back(bool hasPart, bool holds, UpgradeDryRunResult dryRun, string text)
     {
         var waiting = leader.Deploy(Main, Locks)
-            .WithMember(S3, info => info with { Parts = hasPart ? info.Parts : [Main], FeatureLevelLimit = limit, UpgradeDryRun = dryRun })
+            .WithMember(S3, info => info with { Parts = hasPart ? info.Parts : [Main], HoldUpgrades = holds, UpgradeDryRun = dryRun })
             .RunUpgrade();
 
         Assert.Empty(waiting.Configuration.Metadata.Parts);
@@ -144,13 +133,13 @@ public sealed class FeatureLevelsTests
     }
 
     [Theory]
-    [InlineData(2, null, "1 of 3 nodes cannot apply level 3 yet: upgrade S3")]
-    [InlineData(3, 2, "held back by the FeatureLevelLimit of S3")]
-    [InlineData(3, 3, "it will be when all members run")]
-    public void Node_says_why_a_level_is_not_active(int maxOfS3, int? limitOfS3, string text)
+    [InlineData(2, false, "1 of 3 nodes cannot apply level 3 yet: upgrade S3")]
+    [InlineData(3, true, "held back by HoldUpgrades at S3")]
+    [InlineData(3, false, "it will be when all members run")]
+    public void Node_says_why_a_level_is_not_active(int maxOfS3, bool holds, string text)
     {
         var upgraded = leader.Deploy(MainUpTo(3), LocksUpTo(3))
-            .WithMember(S3, info => info with { Parts = [MainUpTo(maxOfS3), LocksUpTo(maxOfS3)], FeatureLevelLimit = limitOfS3 });
+            .WithMember(S3, info => info with { Parts = [MainUpTo(maxOfS3), LocksUpTo(maxOfS3)], HoldUpgrades = holds });
 
         Assert.Contains(text, UpgradeText.DescribeInactiveLevel(upgraded, 3, PartLevel.Main));
         Assert.Contains(text, UpgradeText.DescribeInactiveLevel(upgraded, 3, Locks.Name));

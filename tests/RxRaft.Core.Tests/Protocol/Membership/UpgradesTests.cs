@@ -77,7 +77,7 @@ public sealed class UpgradesTests
     [Fact]
     public void Request_of_an_operator_is_done_as_soon_as_the_level_has_risen()
     {
-        var risen = RequestUpgrade(deployed.WithLimitAtS3(1)).State.RunHeartbeats(EnoughHeartbeats).TryUpgrade().State;
+        var risen = RequestUpgrade(deployed.WithHoldAtS3()).State.RunHeartbeats(EnoughHeartbeats).TryUpgrade().State;
 
         var next = risen.Persisted().State.AcknowledgedBy(S2).AcknowledgedBy(S3).TickAtDeadline();
 

@@ -55,10 +55,10 @@ public sealed class FeatureLevelTests
     public void Limit_of_one_member_holds_the_level_back_so_that_a_rollback_works()
     {
         using var cluster = StartOld();
-        cluster.SetFeatureLevelLimit(S2, 1);
+        cluster.SetHoldUpgrades(S2, true);
         cluster.Deploy(new NewAccount(), S1, S2, S3);
         Assert.Equal(
-            "feature level 2 is held back by the FeatureLevelLimit of S2, until 'rxraft finish-upgrade'",
+            "feature level 2 is held back by HoldUpgrades at S2, until 'rxraft finish-upgrade'",
             cluster.AwaitRejection(Reset(cluster, S1)));
 
         cluster.Deploy(new OldAccount(), S1, S2, S3);

@@ -35,7 +35,7 @@ internal static class GeneratedMessages
             {
                 Parts = level == 9 ? [] : [new(level < 6 ? PartLevel.Main : "locks", level / 2, level - 1) { IsRequested = usesOther }],
                 UpgradeDryRun = (UpgradeDryRunResult)(level % 3),
-                FeatureLevelLimit = usesOther ? level : null,
+                HoldUpgrades = usesOther,
                 ServesLeaseReads = level % 2 == 0,
                 LeaderPriority = level - 2,
                 Address = usesOther ? $"node:{level}" : null,
