@@ -10,7 +10,7 @@ internal sealed partial class MailSender(IConfiguration settings, ILogger<MailSe
 {
     private static readonly TimeSpan ResponseTime = TimeSpan.FromSeconds(0.4);
 
-    public async Task HandleAsync(OutboxItem<Mail> item, long fencingToken, CancellationToken cancellationToken)
+    public async Task HandleAsync(OutboxItem<Mail> item, WorkContext context, CancellationToken cancellationToken)
     {
         LogCall(logger, item.Key, item.Receiver);
         var directory = Directory.CreateDirectory(settings["MailDirectory"] ?? "mails").FullName;

@@ -32,7 +32,7 @@ internal static partial class RuntimeChecks
         {
             await node.ProposeAsync(new KeyValueCommand.Put("author", "leader"), leadershipLost);
             await isWritten.CancelAsync();
-        }, isWritten.Token)));
+        }, cancellationToken: isWritten.Token)));
 
         var value = await nodes[0].ReadAsync(store => store["author"]);
         await nodes[0].TakeSnapshotAsync();

@@ -20,7 +20,7 @@ internal sealed class QueueWorker(
         await group.RunWhileOwnerAsync(WorkAsync, stoppingToken);
     }
 
-    private async Task WorkAsync(OwnedPartition queue, WorkContext context, CancellationToken stop)
+    private async Task WorkAsync(PartitionContext queue, CancellationToken stop)
     {
         var fence = new Fence($"queue {queue.Number}", queue.FencingToken);
         await using var db = await databases.CreateDbContextAsync(stop);
@@ -30,7 +30,7 @@ internal sealed class QueueWorker(
             while (!stop.IsCancellationRequested)
             {
                 await InvoiceBatchAsync(db, fence, stop);
-                context.ReportProgress();
+                queue.ReportProgress();
             }
         }
         catch (FencedException)

@@ -44,7 +44,7 @@ public static class RaftJobExtensions
         if (!WorkerRegistration.Find(services)!.Groups.Add(group))
             throw new ArgumentException($"'{name}' was added twice: give each its own name", nameof(name));
 
-        services.AddWorkContext().TryAddScoped<T>();
+        services.TryAddScoped<T>();
         services.AddSingleton<IHostedService>(provider =>
         {
             services.RequireDependencies(typeof(T), provider);

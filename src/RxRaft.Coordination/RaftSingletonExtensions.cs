@@ -87,7 +87,7 @@ public static class RaftSingletonExtensions
         if (!Enum.IsDefined(onLeaseLost))
             throw new ArgumentException($"{onLeaseLost} is no choice: pass OnLeaseLost.Restart or OnLeaseLost.Exit", nameof(onLeaseLost));
 
-        var services = builder.AddWorkers().Services.AddWorkContext();
+        var services = builder.AddWorkers().Services;
         if (services.Any(one => one.ServiceType == typeof(SingletonGroups))) return services;
 
         // First, so that the container disposes of it after the other hosted services.

@@ -41,7 +41,7 @@ public class RaftBuilder : RaftClusterBuilder
         where T : class, IHostedService
     {
         WorkContext.CheckTimeout(progressTimeout, nameof(progressTimeout));
-        Services.AddWorkContext().TryAddScoped<T>();
+        Services.TryAddScoped<T>();
         Services.AddHostedService(provider =>
         {
             Services.RequireNotHosted(typeof(T));

@@ -33,7 +33,7 @@ public sealed class RaftPartBuilder<TState, TCommand, TResult>
         services.AddSingleton<OutboxFactory>((node, reports, host) => new OutboxRunner<TState, TCommand, TResult, TItem>(
             (RaftNode<TState, TCommand, TResult>)node.FindPart(part)!, pending, done, host.BindHandler<TItem, THandler>(),
             options, reports, host.LogFailure));
-        services.AddWorkContext().TryAddScoped<OutboxService>();
+        services.TryAddScoped<OutboxService>();
         services.AddHostedService(provider => new LeaderServiceHost<OutboxService>(
             provider, progressTimeout: null, (outboxes, context, stop) => outboxes.ExecuteAsync(context.FencingToken, stop)));
         return this;

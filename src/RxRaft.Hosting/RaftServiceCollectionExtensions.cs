@@ -266,6 +266,7 @@ public static class RaftServiceCollectionExtensions
 
         services.AddMetrics();
         FailureExitCode.AddTo(services);
+        services.AddWorkContext();
         configureOptions(services.AddOptions<RaftOptions>().ValidateOnStart());
         services.AddSingleton<IPostConfigureOptions<RaftOptions>, SingleNode>();
         services.TryAddSingleton(new HostName(Environment.MachineName));

@@ -311,12 +311,16 @@ public class RaftNode : IAsyncDisposable
 
     /// <summary>Runs work while this node is the leader: again in each term and after each failure, one run at a time.</summary>
     /// <param name="work">
-    /// Gets a fencing token, which is the number of the term, and a cancellation token. A store that remembers the highest fencing token
+    /// Gets a context, whose fencing token is the term, and a cancellation token. A store that remembers the highest fencing token
     /// it has seen, and rejects lower ones, is safe even from work that ignores its cancellation. The work is cancelled before it starts on
     /// another node, as long as <see cref="ProtocolOptions.ClockDriftBound"/> holds, and when this node stops. For fencing tokens after a
     /// loss of all data, see <see cref="ProtocolOptions.MinTerm"/>.
     /// </param>
+    /// <param name="progressTimeout">
+    /// A run that reports no progress for this time is cancelled, and counts as failed, even if it has returned. 1 s to 30 days, or null.
+    /// </param>
     /// <param name="cancellationToken">Cancels the current run and prevents further ones.</param>
+    /// <exception cref="ArgumentException">The work is null, or the timeout is out of range.</exception>
     /// <returns>
     /// Completes when the node is disposed, or <paramref name="cancellationToken"/> is cancelled, and the work has returned. Fails with the
     /// reason when the node halts, so await it. Work that returns is not started again in the same term. Work that throws is logged, and
@@ -330,33 +334,18 @@ public class RaftNode : IAsyncDisposable
     /// If connections to this node are refused, another node may be elected and commit entries while the work still runs. The work of
     /// that node then waits for the end of this lease.
     /// </remarks>
-    public Task RunWhileLeaderAsync(Func<long, CancellationToken, Task> work, CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(work);
-        return RunWhileLeaderAsync((token, _, lost) => work(token, lost), progressTimeout: null, cancellationToken);
-    }
-
-    /// <summary>Runs work that reports its progress while this node is the leader, by the rules of the other overload.</summary>
-    /// <param name="work">Gets the fencing token, the context for its reports, and a cancellation token.</param>
-    /// <param name="progressTimeout">
-    /// A run that reports nothing for this time is cancelled, and counts as failed, even if it has returned. 1 s to 30 days.
-    /// </param>
-    /// <param name="cancellationToken">Cancels the current run and prevents further ones.</param>
-    /// <exception cref="ArgumentException">The work is null, or the timeout is out of range.</exception>
     public Task RunWhileLeaderAsync(
-        Func<long, WorkContext, CancellationToken, Task> work, TimeSpan? progressTimeout = null,
-        CancellationToken cancellationToken = default)
+        Func<WorkContext, CancellationToken, Task> work, TimeSpan? progressTimeout = null, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(work);
         var timeout = WorkContext.CheckTimeout(progressTimeout, nameof(progressTimeout));
-        return Runtime.LeaderWork.Run(
-            nameof(RunWhileLeaderAsync), (context, lost) => work(context.FencingToken, context, lost), timeout, cancellationToken);
+        return Runtime.LeaderWork.Run(nameof(RunWhileLeaderAsync), work, timeout, cancellationToken);
     }
 
     /// <summary>Subscribes to work while this node holds its <see cref="Lease"/>, and forwards its values. One run at a time.</summary>
     /// <typeparam name="T">The values of the work.</typeparam>
     /// <param name="work">
-    /// Gets the fencing token (see <see cref="ProtocolOptions.MinTerm"/>), and returns the work. Called outside the node,
+    /// Gets the context with the fencing token (see <see cref="ProtocolOptions.MinTerm"/>), and returns the work. Called outside the node,
     /// for each lease and after each failure.
     /// </param>
     /// <returns>
@@ -372,10 +361,10 @@ public class RaftNode : IAsyncDisposable
     /// observer is part of the work: the next run and <see cref="DisposeAsync"/> wait until it has returned, and the work is unsubscribed.
     /// An election waits for neither.
     /// </remarks>
-    public IObservable<T> WhileLeader<T>(Func<long, IObservable<T>> work)
+    public IObservable<T> WhileLeader<T>(Func<WorkContext, IObservable<T>> work)
     {
         ArgumentNullException.ThrowIfNull(work);
-        return Runtime.Observers.Guard(Runtime.LeaderWork.Observe(term => work(term.ToFencingToken())));
+        return Runtime.Observers.Guard(Runtime.LeaderWork.Observe(work));
     }
 
     /// <summary>

@@ -87,7 +87,7 @@ public sealed class DashboardTests(PublishedSite site) : PageTest(site)
     {
         private static int runs;
 
-        public Task ExecuteAsync(JobRun run, CancellationToken cancellationToken) => (Interlocked.Increment(ref runs) % 5) switch
+        public Task ExecuteAsync(JobContext run, CancellationToken cancellationToken) => (Interlocked.Increment(ref runs) % 5) switch
         {
             2 => throw new FormatException(),
             3 => operations.SkipJobAsync("import", run.Occurrence, "ada", cancellationToken),

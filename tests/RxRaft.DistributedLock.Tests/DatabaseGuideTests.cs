@@ -41,7 +41,7 @@ public sealed class DatabaseGuideTests
         cluster.AdvanceWallClock(TimeSpan.FromHours(3));
         cluster.RunFor(TimeSpan.FromSeconds(5));
 
-        var again = new JobRun(new(db.Statements.Single().Day, TimeSpan.Zero), FencingToken: long.MaxValue);
+        var again = new JobContext(new(db.Statements.Single().Day, TimeSpan.Zero), fencingToken: long.MaxValue);
         cluster.Await(new Statements(db).ExecuteAsync(again, CancellationToken.None));
 
         Assert.Single(db.Statements);
@@ -80,7 +80,7 @@ public sealed class DatabaseGuideTests
         protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
             workers.Join("invoicers", Partitions).RunWhileOwnerAsync(InvoiceAsync, stoppingToken);
 
-        private async Task InvoiceAsync(OwnedPartition partition, CancellationToken stop)
+        private async Task InvoiceAsync(PartitionContext partition, CancellationToken stop)
         {
             var fence = new Fence($"invoicers/{partition.Number}", partition.FencingToken);
             await using var db = await databases.CreateDbContextAsync(stop);
@@ -104,9 +104,9 @@ public sealed class DatabaseGuideTests
     // begin-snippet: databases-job
     internal sealed class Statements(ShopDb db) : IScheduledJob
     {
-        public async Task ExecuteAsync(JobRun run, CancellationToken cancellationToken)
+        public async Task ExecuteAsync(JobContext context, CancellationToken cancellationToken)
         {
-            var (fence, day) = (new Fence("statements", run.FencingToken), run.Occurrence.UtcDateTime);
+            var (fence, day) = (new Fence("statements", context.FencingToken), context.Occurrence.UtcDateTime);
             await fence.ClaimAsync(db, cancellationToken);
             if (await db.Statements.AnyAsync(statement => statement.Day == day, cancellationToken)) return;     // an earlier attempt
 
@@ -122,7 +122,7 @@ public sealed class DatabaseGuideTests
         protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
             workers.Join("invoicers", 4).RunWhileOwnerAsync(InvoiceAsync, stoppingToken);
 
-        private async Task InvoiceAsync(OwnedPartition partition, CancellationToken stop)
+        private async Task InvoiceAsync(PartitionContext partition, CancellationToken stop)
         {
             await using var db = await databases.CreateDbContextAsync(stop);
             await new Fence($"invoicers/{partition.Number}", partition.FencingToken).ClaimAsync(db, stop);

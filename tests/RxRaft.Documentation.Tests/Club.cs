@@ -32,7 +32,7 @@ public sealed class Club : JsonStateMachine<Members>
 
 public sealed class MailSender(MailServer server) : IOutboxHandler<Mail>
 {
-    public Task HandleAsync(OutboxItem<Mail> item, long fencingToken, CancellationToken cancellationToken) =>
+    public Task HandleAsync(OutboxItem<Mail> item, WorkContext context, CancellationToken cancellationToken) =>
         server.SendAsync(item.Value, idempotencyKey: item.Key, cancellationToken);
 }
 // end-snippet

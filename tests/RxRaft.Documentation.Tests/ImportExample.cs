@@ -14,7 +14,7 @@ public sealed class Importer(
     protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
         workers.Join("importers", partitions: 4).RunWhileOwnerAsync(ImportAsync, stoppingToken);
 
-    private async Task ImportAsync(OwnedPartition partition, CancellationToken stop)
+    private async Task ImportAsync(PartitionContext partition, CancellationToken stop)
     {
         var name = $"deliveries-{partition.Number}.csv";
         var results = warehouse.ProposeResumable(name, applied => files.ReadAsync(name, skip: applied));

@@ -56,8 +56,8 @@ public sealed class JobExamples
     // begin-snippet: jobs-example-2
     internal sealed class NightlyReport(Reports reports) : IScheduledJob
     {
-        public Task ExecuteAsync(JobRun run, CancellationToken cancellationToken) =>
-            reports.WriteAsync(run.Occurrence, run.FencingToken, cancellationToken);
+        public Task ExecuteAsync(JobContext context, CancellationToken cancellationToken) =>
+            reports.WriteAsync(context.Occurrence, context.FencingToken, cancellationToken);
     }
 
     internal sealed class Sweeper(Reports reports, TimeProvider time, WorkContext context) : BackgroundService

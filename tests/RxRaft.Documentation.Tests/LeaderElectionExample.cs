@@ -21,11 +21,11 @@ public sealed class LeaderElectionExample
             Storage = new InMemoryStorage(),
         })).ToList();
 
-        await Task.WhenAll(nodes.Select(node => node.RunWhileLeaderAsync(async (fencingToken, leadershipLost) =>
+        await Task.WhenAll(nodes.Select(node => node.RunWhileLeaderAsync(async (work, leadershipLost) =>
         {
             while (!leadershipLost.IsCancellationRequested)             // on one node at a time
-                await store.WriteAsync("work of the leader", fencingToken, leadershipLost);
-        }, stop)));
+                await store.WriteAsync("work of the leader", work.FencingToken, leadershipLost);
+        }, cancellationToken: stop)));
         // end-snippet
 
         foreach (var node in nodes) await node.DisposeAsync();

@@ -22,7 +22,7 @@ public sealed class LeaderObservableExample
         })).ToList();
 
         foreach (var node in nodes)                     // ticks on one node at a time
-            node.WhileLeader(token => Observable.Interval(TimeSpan.FromSeconds(1)).Select(_ => token))
+            node.WhileLeader(work => Observable.Interval(TimeSpan.FromSeconds(1)).Select(_ => work.FencingToken))
                 .Subscribe(token => store.Sweep(fencingToken: token), error => Console.WriteLine(error));
         // end-snippet
 

@@ -15,7 +15,7 @@ public sealed class ObservableExamples
 
         // begin-snippet: leader-work-leader-work-as-observable
         using var sweeping = node
-            .WhileLeader(token => Observable.Interval(TimeSpan.FromSeconds(1), scheduler).Select(_ => token))
+            .WhileLeader(work => Observable.Interval(TimeSpan.FromSeconds(1), scheduler).Select(_ => work.FencingToken))
             .Subscribe(token => store.Sweep(fencingToken: token), error => Console.WriteLine($"No more sweeps: {error}"));
         // end-snippet
 

@@ -129,7 +129,7 @@ public sealed class SwarmExamples(ITestOutputHelper output)
         protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
             workers.Join("invoicers", Database.Partitions).RunWhileOwnerAsync(InvoiceAsync, stoppingToken);
 
-        private async Task InvoiceAsync(OwnedPartition partition, CancellationToken stop)
+        private async Task InvoiceAsync(PartitionContext partition, CancellationToken stop)
         {
             while (database.FindOpenOrder(partition) is { } order)
             {
@@ -156,7 +156,7 @@ public sealed class SwarmExamples(ITestOutputHelper output)
 
         public int OpenOrders => invoices.Count(count => count == 0);
 
-        public int? FindOpenOrder(OwnedPartition partition)
+        public int? FindOpenOrder(PartitionContext partition)
         {
             Admit(partition);
             for (var order = partition.Number; order < invoices.Length; order += Partitions)
@@ -164,13 +164,13 @@ public sealed class SwarmExamples(ITestOutputHelper output)
             return null;
         }
 
-        public void AddInvoice(OwnedPartition partition, int order)
+        public void AddInvoice(PartitionContext partition, int order)
         {
             Admit(partition);
             invoices[order]++;
         }
 
-        private void Admit(OwnedPartition partition)
+        private void Admit(PartitionContext partition)
         {
             if (IsDown) throw new IOException("The database is down");
             if (ChecksTokens && partition.FencingToken < tokens[partition.Number])

@@ -46,7 +46,7 @@ public sealed class WebApplicationFactoryExamples
         var factory = CreateFactory();
         var node = factory.Services.GetRequiredService<RaftNode>();
         var working = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var work = node.WhileLeader(token => Observable.Never<long>().StartWith(token)).Do(_ => working.TrySetResult()).ToTask();
+        var work = node.WhileLeader(run => Observable.Never<WorkContext>().StartWith(run)).Do(_ => working.TrySetResult()).ToTask();
         await working.Task.WaitAsync(MaxWait);
 
         factory.Dispose();

@@ -11,7 +11,7 @@ namespace Examples;
 // begin-snippet: outbox-webhook
 public sealed class WebhookSender(IHttpClientFactory clients) : IOutboxHandler<Mail>
 {
-    public async Task HandleAsync(OutboxItem<Mail> item, long fencingToken, CancellationToken cancellationToken)
+    public async Task HandleAsync(OutboxItem<Mail> item, WorkContext context, CancellationToken cancellationToken)
     {
         using var http = clients.CreateClient("webhooks");
         http.DefaultRequestHeaders.Add("Idempotency-Key", item.Key);

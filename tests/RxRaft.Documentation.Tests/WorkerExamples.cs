@@ -65,12 +65,12 @@ public sealed class WorkerExamples
     {
         // begin-snippet: workers-work-that-fails-or-hangs
         var group = workers.Join("indexers", partitions: 16, configure: work => work.ProgressTimeout = TimeSpan.FromMinutes(1));
-        await group.RunWhileOwnerAsync(async (partition, context, stop) =>
+        await group.RunWhileOwnerAsync(async (partition, stop) =>
         {
             while (true)
             {
                 await index.ReadBatchAsync(partition.Number, partition.FencingToken, stop);
-                context.ReportProgress();
+                partition.ReportProgress();
             }
         }, stoppingToken);
         // end-snippet

@@ -139,7 +139,7 @@ public sealed class ShopTests : IDisposable
         /// <summary>By key, in the order of their first arrival.</summary>
         public OrderedDictionary<string, Mail> Mails { get; } = [];
 
-        public Task HandleAsync(OutboxItem<Mail> item, long fencingToken, CancellationToken cancellationToken)
+        public Task HandleAsync(OutboxItem<Mail> item, WorkContext context, CancellationToken cancellationToken)
         {
             if (IsDown) throw new IOException("The mail server is down");
             if (item.Value.To == "a@dead.example") return new TaskCompletionSource().Task;

@@ -67,7 +67,7 @@ public sealed class RaftWorkers : IDisposable
         from share in shares
         from assignment in share.Partitions
         orderby assignment.Number
-        select new OwnedPartition(assignment.Number, assignment.Token, share.Member));
+        select new OwnedPartition { Number = assignment.Number, FencingToken = assignment.Token, Owner = share.Member });
 
     /// <summary>Observes how the occurrences of a job end. This process need not have the job.</summary>
     /// <param name="job">As it was passed to <c>AddJob</c>. For a job that does not exist yet, nothing arrives.</param>

@@ -59,23 +59,8 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
     /// A run that throws is logged, and starts again after 1 s, 2 s, 4 s, 8 s and then every 10 s. From its third failure in a row, each
     /// failure passes its partition to the next member, until it makes progress. The other partitions continue.
     /// </returns>
-    /// <exception cref="InvalidOperationException">The group has no partitions; or it has a timeout, so use a context.</exception>
-    public Task RunWhileOwnerAsync(Func<OwnedPartition, CancellationToken, Task> work, CancellationToken cancellationToken = default)
-    {
-        RequireWork(work);
-        if (options.ProgressTimeout is not null)
-            throw new InvalidOperationException(
-                $"The group '{Name}' has a progress timeout, but this work cannot report progress: let it take a {nameof(WorkContext)}");
-
-        return RunWhileOwnerAsync((partition, _, stop) => work(partition, stop), cancellationToken);
-    }
-
-    /// <summary>Runs work that reports its progress on each partition, by the rules of the other overload.</summary>
-    /// <param name="work">Gets the partition, the context for <see cref="WorkContext.ReportProgress"/>, and a cancellation token.</param>
-    /// <param name="cancellationToken">Cancels all runs, and prevents further ones.</param>
     /// <exception cref="InvalidOperationException">The group has no partitions.</exception>
-    public Task RunWhileOwnerAsync(
-        Func<OwnedPartition, WorkContext, CancellationToken, Task> work, CancellationToken cancellationToken = default)
+    public Task RunWhileOwnerAsync(Func<PartitionContext, CancellationToken, Task> work, CancellationToken cancellationToken = default)
     {
         RequireWork(work);
         return cancellationToken.IsCancellationRequested ? Task.CompletedTask : RunAsync();
@@ -84,8 +69,7 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
         {
             var ended = new TaskCompletionSource();
             var added = Add(new(
-                (partition, context, stop) =>
-                    services.RunContinuousAsync(GetId(partition), options, context, () => work(partition, context, stop), stop),
+                (context, stop) => services.RunContinuousAsync(GetId(context), options, context, () => work(context, stop), stop),
                 failure => ended.SetFromTask(failure is null ? Task.CompletedTask : Task.FromException(failure)),
                 ReportsProgress: options.ProgressTimeout is not null));
             using var cancellation = cancellationToken.Register(added.Dispose);
@@ -107,7 +91,7 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
     /// observer has returned. Rx waits neither for an operator that is running nor for a task that it has cancelled. So put effects into
     /// the observer, without <c>ObserveOn</c>, or use <c>RunWhileOwnerAsync</c>.
     /// </remarks>
-    public IObservable<T> WhileOwner<T>(Func<OwnedPartition, IObservable<T>> work)
+    public IObservable<T> WhileOwner<T>(Func<PartitionContext, IObservable<T>> work)
     {
         RequireWork(work);
         return Guard(Observable.Create<T>(observer =>
@@ -120,8 +104,8 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
                 added.Dispose();
             };
 
-            Task RunAsync(OwnedPartition partition, WorkContext context, CancellationToken stop) => services.RunContinuousAsync(
-                GetId(partition), options, context, () => forwarder.Run(() => work(partition), context, context.Lease.IsHeld, stop), stop);
+            Task RunAsync(PartitionContext context, CancellationToken stop) => services.RunContinuousAsync(
+                GetId(context), options, context, () => forwarder.Run(() => work(context), context, context.Lease.IsHeld, stop), stop);
         }));
     }
 
@@ -157,7 +141,7 @@ public sealed class WorkerGroup : IAsyncDisposable, IDisposable
     /// <returns>Cancels the work.</returns>
     internal IDisposable Add(PartitionWork work) => workers.Runner.Add(Self.Id, work);
 
-    private WorkId GetId(OwnedPartition partition) => new($"group:{Name}", TextFormat.Invariant($"partition {partition.Number}"));
+    private WorkId GetId(PartitionContext partition) => new($"group:{Name}", TextFormat.Invariant($"partition {partition.Number}"));
 
     private void RequireWork(Delegate work)
     {

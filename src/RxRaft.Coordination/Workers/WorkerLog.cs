@@ -21,7 +21,7 @@ internal static partial class WorkerLog
     }
 
     /// <param name="failure">Null if the attempt has returned.</param>
-    public static void Write(this ILogger logger, string job, JobRun run, AttemptReport report, Exception? failure)
+    public static void Write(this ILogger logger, string job, JobContext run, AttemptReport report, Exception? failure)
     {
         var unexpected = failure is OperationCanceledException ? null : failure;
         if (report.Outcome == AttemptOutcome.Completed) logger.JobCompleted(unexpected, job, run.Occurrence, report.Duration);

@@ -10,11 +10,10 @@ using System.Threading.Tasks;
 namespace RxRaft.Coordination;
 
 /// <summary>Work that runs on each partition of a member.</summary>
-/// <param name="Run">Gets the partition, the context of the run, and a token that stops it.</param>
+/// <param name="Run">Gets the context of the run, and a token that stops it.</param>
 /// <param name="OnEnded">Called once, after the last run: with the reason if the member's node has halted, otherwise with null.</param>
 /// <param name="ReportsProgress">See <see cref="Supervisor.ReportsProgress"/>.</param>
-internal sealed record PartitionWork(
-    Func<OwnedPartition, WorkContext, CancellationToken, Task> Run, Action<Exception?> OnEnded, bool ReportsProgress);
+internal sealed record PartitionWork(Func<PartitionContext, CancellationToken, Task> Run, Action<Exception?> OnEnded, bool ReportsProgress);
 
 /// <summary>Carries out what the <see cref="WorkerSchedule"/> of a process decides. Thread-safe.</summary>
 [System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1001", Justification = "Runs may end after the host, and need the runner")]
@@ -147,11 +146,10 @@ internal sealed class WorkerRunner
     private IObservable<WorkerInput> Start(RunKey key, Supervisor supervisor, LeaseHandle held)
     {
         var (member, work) = (State.Members[key.Member], works[key.Work]);
-        var partition = new OwnedPartition(key.Partition, (long)supervisor.Token, new(key.Member, member.Value));
         var name = member.Partitions == 1 ? $"'{member.Key.Group}'" : $"partition {key.Partition} in the group '{member.Key.Group}'";
         var log = services.CreateRunLog(member.Key.Group, name, "the cluster has assigned it here");
         var runLease = new RunLease(() => !held.Lost.IsCancellationRequested, held.LostSource.Token);
-        var run = runs[key] = new(supervisor, (context, stop) => work.Run(partition, context, stop), runLease, log);
+        var run = runs[key] = new(supervisor, (context, stop) => work.Run(new(key.Partition, context), stop), runLease, log);
 
         // The work may block for ever, so it must not take the threads that its cancellation needs.
         return run.Start(services.Threads.Handlers.Run)

@@ -49,6 +49,7 @@ internal static class ClientRegistration
             services.AddSingleton(provider =>
                 (RaftClient<TState>)provider.GetRequiredService(typeof(RaftClient<TState, TCommand, TResult>)));
         FailureExitCode.AddTo(services);
+        services.AddWorkContext();
         services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton<IScheduler>(DefaultScheduler.Instance);
     }

@@ -7,13 +7,12 @@ namespace RxRaft.Hosting;
 internal static class ServiceScopeExtensions
 {
     /// <summary>Lets the services in the scope of a run inject its <see cref="WorkContext"/>.</summary>
-    public static IServiceCollection AddWorkContext(this IServiceCollection services)
+    public static void AddWorkContext(this IServiceCollection services)
     {
         services.TryAddScoped<RunScope>();
         services.TryAddScoped(provider => provider.GetRequiredService<RunScope>().Context ?? throw new InvalidOperationException(
             $"A {nameof(WorkContext)} exists only in the scope that RxRaft creates for a run: inject it into the service that RxRaft runs, "
             + "do not register that service as a singleton, and pass the context on to scopes of your own"));
-        return services;
     }
 
     /// <summary>Runs a service of the application in a new scope. The task also fails if creating or disposing it throws.</summary>

@@ -30,7 +30,7 @@ internal sealed class LeaseCheck
 
     /// <inheritdoc cref="Lease"/>
     public Func<RaftNode, Func<Term, IObservable<Term>>, IObservable<Term>> WhileLeader { get; init; } =
-        (node, work) => node.WhileLeader(token => work(Term.FromFencingToken(token)));
+        (node, work) => node.WhileLeader(context => work(Term.FromFencingToken(context.FencingToken)));
 
     public Option<SimulationFailure> Failure { get; private set; }
 

@@ -59,7 +59,7 @@ internal sealed class LeaderWorkRunner(
 
     /// <summary>Subscribes to work in every lease, and forwards its values, until the node stops.</summary>
     /// <remarks>The observers of the result must not throw: see <see cref="ObserverGuard"/>.</remarks>
-    public IObservable<T> Observe<T>(Func<Term, IObservable<T>> work) => Observable.Create<T>(observer =>
+    public IObservable<T> Observe<T>(Func<WorkContext, IObservable<T>> work) => Observable.Create<T>(observer =>
     {
         var forwarder = new WorkForwarder<T>("WhileLeader", observer, observers);
         var workItem = Add(new("WhileLeader", Run, observers.Run, () => forwarder.IsObserverCalling), forwarder.End, default);
@@ -73,7 +73,7 @@ internal sealed class LeaderWorkRunner(
         Task Run(WorkContext context, CancellationToken leaseLost)
         {
             var term = Term.FromFencingToken(context.FencingToken);
-            return forwarder.Run(() => work(term), context, () => services.Leases.IsHeld(term), leaseLost);
+            return forwarder.Run(() => work(context), context, () => services.Leases.IsHeld(term), leaseLost);
         }
     });
 

@@ -11,7 +11,7 @@ namespace RxRaft;
 /// </remarks>
 internal sealed class OutboxAttempts<T>(NodeRuntime node, Term term, TimeSpan timeout, CancellationToken leaseLost)
 {
-    public required Func<OutboxItem<T>, long, CancellationToken, Task> Handle { get; init; }
+    public required Func<OutboxItem<T>, WorkContext, CancellationToken, Task> Handle { get; init; }
 
     /// <summary>Proposes the command that removes the item with a key. Fails if the state still has the item afterwards.</summary>
     public required Func<string, Task> Remove { get; init; }
@@ -60,7 +60,7 @@ internal sealed class OutboxAttempts<T>(NodeRuntime node, Term term, TimeSpan ti
         try
         {
             using var scope = new EssentialScope();
-            await Handle(item, term.ToFencingToken(), cancellation.Token).ContinueInline();
+            await Handle(item, new(term.ToFencingToken()), cancellation.Token).ContinueInline();
         }
         catch (OperationCanceledException cancelled) when (cancellation.IsCancellationRequested)
         {

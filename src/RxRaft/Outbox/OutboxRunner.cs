@@ -16,7 +16,7 @@ namespace RxRaft;
 /// <param name="logFailure">Gets the key, the number of the attempt, and its failure.</param>
 internal sealed class OutboxRunner<TState, TCommand, TResult, TItem>(
     RaftNode<TState, TCommand, TResult> node, Func<TState, Outbox<TItem>?> pending, Func<string, TCommand> done,
-    Func<OutboxItem<TItem>, long, CancellationToken, Task> handle, OutboxOptions options, OutboxReports reports,
+    Func<OutboxItem<TItem>, WorkContext, CancellationToken, Task> handle, OutboxOptions options, OutboxReports reports,
     Action<string, int, Exception> logFailure) : IOutboxRunner
 {
     private const string PausedText = "The outbox is paused, because this cluster was restored under another name. "

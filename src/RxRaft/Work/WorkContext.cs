@@ -5,12 +5,14 @@ using System.Threading.Tasks;
 
 namespace RxRaft;
 
-/// <summary>One run of work under a lease. The work tells RxRaft here that it makes progress. Thread-safe.</summary>
-/// <remarks>In a host, a service that RxRaft runs can inject it.</remarks>
-public sealed class WorkContext
+/// <summary>One run of exclusive work. It has the fencing token, and takes the work's reports of progress. Thread-safe.</summary>
+/// <remarks>
+/// In a host, it can be injected in the scope of a leader service, a singleton service, a job and the handler of an outbox. Anywhere
+/// else, that throws an <see cref="InvalidOperationException"/>.
+/// </remarks>
+public class WorkContext
 {
     private readonly Func<long> getToken;
-    private readonly Action<string, Exception>? abort;
     private Action? onFirstProgress;
     private volatile IStopwatch? clock;
     private volatile bool hasReturned;
@@ -24,10 +26,15 @@ public sealed class WorkContext
         : this(() => fencingToken, onFirstProgress, abort) { }
 
     /// <summary>Creates the context of a service that is constructed before its run begins.</summary>
-    internal WorkContext(Func<long> getToken, Action? onFirstProgress, Action<string, Exception> abort) =>
-        (this.getToken, this.onFirstProgress, this.abort) = (getToken, onFirstProgress, abort);
+    internal WorkContext(Func<long> getToken, Action? onFirstProgress, Action<string, Exception>? abort) =>
+        (this.getToken, this.onFirstProgress, OnAbort) = (getToken, onFirstProgress, abort);
 
-    /// <summary>The fencing token of this run.</summary>
+    /// <summary>Takes the place of a context that has not been used yet.</summary>
+    internal WorkContext(WorkContext run) : this(run.getToken, run.onFirstProgress, run.OnAbort) =>
+        (Lease, GetStopReason) = (run.Lease, run.GetStopReason);
+
+    /// <summary>The fencing token of this run. No earlier holder of the same work had a higher one. Store it in 64 bits.</summary>
+    /// <remarks>A process can be paused just before a write. So send the token with each, and let the store reject lower ones.</remarks>
     /// <exception cref="InvalidOperationException">The service has not started, as in its constructor in a standby.</exception>
     public long FencingToken => getToken();
 
@@ -36,13 +43,15 @@ public sealed class WorkContext
     /// <summary>Returns why the run is cancelled, for the log; null while it is not.</summary>
     internal Func<string?> GetStopReason { get; init; } = static () => null;
 
+    internal Action<string, Exception>? OnAbort { get; set; }
+
     internal bool IsAborted { get; private set; }
 
     /// <summary>Says that the work has succeeded in one round. Call it also after a round that has found nothing to do.</summary>
     /// <remarks>
     /// Progress ends a streak of failures with its backoff and its alarm, and restarts the progress timeout. Once work has called this,
-    /// a long run at the same owner no longer counts as progress. Work that must complete, such as one occurrence of a schedule, only
-    /// restarts its timeout. After the first call of a run, a call costs at most a reading of the clock.
+    /// a long run at the same owner no longer counts as progress. A job succeeds only by completing, so there the call only restarts
+    /// the timeout. In the handler of an outbox it has no effect. Later calls of a run cost at most a reading of the clock.
     /// </remarks>
     public void ReportProgress()
     {
@@ -56,7 +65,7 @@ public sealed class WorkContext
     internal void Abort(string error, Exception failure)
     {
         IsAborted = true;
-        abort?.Invoke(error, failure);
+        OnAbort?.Invoke(error, failure);
     }
 
     /// <exception cref="ArgumentOutOfRangeException">The timeout is out of range.</exception>

@@ -200,12 +200,9 @@ public sealed class ServiceHealthTests : IDisposable
         Assert.Throws<ArgumentOutOfRangeException>(() =>
             raft.AddSingletonService<Poller>(OnLeaseLost.Restart, "b", work => work.ProgressTimeout = TimeSpan.Zero));
         using var host = builder.Build();
-        var group = host.Services.GetRequiredService<RaftWorkers>()
-            .Join("g", 1, configure: work => work.ProgressTimeout = TimeSpan.FromDays(1));
 
         Assert.Contains("no health check 'database'", GetError(host.Start));
         Assert.Contains("only in the scope", GetError(() => host.Services.GetRequiredService<WorkContext>()));
-        Assert.Contains("let it take a WorkContext", GetError(() => group.RunWhileOwnerAsync((_, _) => Task.CompletedTask)));
 
         static string GetError(Action call) => Assert.Throws<InvalidOperationException>(call).Message;
     }
@@ -246,6 +243,6 @@ public sealed class ServiceHealthTests : IDisposable
             }
         }
 
-        public Task ExecuteAsync(JobRun run, CancellationToken cancellationToken) => ExecuteAsync(cancellationToken);
+        public Task ExecuteAsync(JobContext run, CancellationToken cancellationToken) => ExecuteAsync(cancellationToken);
     }
 }

@@ -237,7 +237,7 @@ public sealed class ShortageTests : VirtualCluster
 
     private sealed class Sender(ShortageTests test, IRaftClient<Stock> stock) : IOutboxHandler<int>
     {
-        public async Task HandleAsync(OutboxItem<int> item, long fencingToken, CancellationToken cancellationToken)
+        public async Task HandleAsync(OutboxItem<int> item, WorkContext context, CancellationToken cancellationToken)
         {
             if (!test.isReceiverUp) throw new TimeoutException();
 

@@ -216,7 +216,7 @@ public sealed class UnhealthyWorkerTests : IDisposable
         fleet.Advance(1);
         fleet.Cluster.Invoke(bad, services => services.GetRequiredService<RaftWorkers>()
             .Join("jobs", partitions: 1, configure: work => work.ProgressTimeout = TimeSpan.FromMinutes(1))
-            .RunWhileOwnerAsync((_, _, _) => throw new IOException()));
+            .RunWhileOwnerAsync((_, _) => throw new IOException()));
         fleet.Advance(60);
         Assert.NotEqual("", fleet.Alarm);
 

@@ -178,7 +178,13 @@ public sealed class WorkerClusterTests
         return client;
     }
 
-    private void Work(VirtualCluster test, object process) => test.Use(process, (RaftWorkers workers) => workers.Join("g", partitions: 4)
-        .WhileOwner(partition => Observable.Never<OwnedPartition>().StartWith(partition).Finally(() => running.Remove(partition)))
-        .Subscribe(running.Add));
+    private void Work(VirtualCluster test, object process) => test.Use(process, (RaftWorkers workers) =>
+    {
+        var group = workers.Join("g", partitions: 4);
+        return group.WhileOwner(context =>
+        {
+            var partition = new OwnedPartition { Number = context.Number, FencingToken = context.FencingToken, Owner = group.Self };
+            return Observable.Never<OwnedPartition>().StartWith(partition).Finally(() => running.Remove(partition));
+        }).Subscribe(running.Add);
+    });
 }

@@ -98,7 +98,7 @@ internal sealed class WorkerFleet : VirtualCluster
         services.AddSingleton<IHostedService>(provider => new Job(stopping => provider.GetRequiredService<RaftWorkers>()
             .Join(group, partitions)
             .RunWhileOwnerAsync(
-                (owned, context, stop) => WorkAsync(new(worker, group, owned.Number, partitions, GetTime(provider)), context, stop),
+                (owned, stop) => WorkAsync(new(worker, group, owned.Number, partitions, GetTime(provider)), owned, stop),
                 stopping)));
 
     private static TimeProvider GetTime(IServiceProvider services) => services.GetRequiredService<TimeProvider>();

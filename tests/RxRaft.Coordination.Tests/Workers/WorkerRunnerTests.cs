@@ -156,7 +156,7 @@ public sealed class WorkerRunnerTests : ReactiveTest, IWorkerConnection, IDispos
         runner.Add(Member.Id, new(Run, OnEnded: _ => { }, ReportsProgress: false));
         return left;
 
-        Task Run(OwnedPartition partition, WorkContext context, CancellationToken stop)
+        Task Run(PartitionContext partition, CancellationToken stop)
         {
             var returned = new TaskCompletionSource();
             calls.Add((Now, $"starts with {partition.FencingToken}"));

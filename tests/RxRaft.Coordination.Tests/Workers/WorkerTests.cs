@@ -217,8 +217,9 @@ public abstract class WorkerTests : IDisposable
 
     private Task Run(object at, WorkerGroup group, double stopSeconds = 0.05, CancellationToken cancellationToken = default)
     {
-        var work = test.Use(at, (TimeProvider time) => group.RunWhileOwnerAsync(async (partition, stop) =>
+        var work = test.Use(at, (TimeProvider time) => group.RunWhileOwnerAsync(async (context, stop) =>
         {
+            var partition = new OwnedPartition { Number = context.Number, FencingToken = context.FencingToken, Owner = group.Self };
             if (running.Exists(earlier => earlier.Number == partition.Number)) overlaps.Add(partition);
             started.Add(partition);
             running.Add(partition);

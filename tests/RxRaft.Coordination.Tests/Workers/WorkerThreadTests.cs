@@ -60,7 +60,7 @@ public sealed class WorkerThreadTests : IAsyncLifetime
         await sending;
         Assert.Equal(2 + 3, moved);
 
-        IObservable<int> Own(OwnedPartition owned) => Observable.Create<int>(observer =>
+        IObservable<int> Own(PartitionContext owned) => Observable.Create<int>(observer =>
         {
             var subscription = values.Where(value => value == owned.Number).Subscribe(observer);
             if (!starting.IsSet) starting.Signal();

@@ -184,7 +184,7 @@ internal sealed class Journey<T>(T value, Func<T, string> show, JsonSerializerOp
 
     private sealed class Handler(Courier courier) : IOutboxHandler<T>
     {
-        public Task HandleAsync(OutboxItem<T> item, long fencingToken, CancellationToken cancellationToken) =>
+        public Task HandleAsync(OutboxItem<T> item, WorkContext context, CancellationToken cancellationToken) =>
             Task.FromResult(courier.Received.TrySetResult(item.Value));
     }
 }

@@ -189,7 +189,7 @@ public sealed class WorkTests
 
         public CancellationToken Stop { get; private set; }
 
-        public Task ExecuteAsync(JobRun run, CancellationToken cancellationToken) => body(this);
+        public Task ExecuteAsync(JobContext run, CancellationToken cancellationToken) => body(this);
 
         protected override Task ExecuteAsync(CancellationToken stoppingToken)
         {

@@ -103,7 +103,7 @@ public sealed class RaftHostTests : IDisposable
         var nodes   = Record(hosts.GetService<IObservable<RaftNode>>());
         var leaders = Record(hosts.GetService<IObservable<Leadership>>().Select(leadership => leadership.Leader));
         var leases  = Record(hosts.GetService<IObservable<Option<Term>>>());
-        var work    = Record(hosts.GetService<IObservable<RaftNode>>().WhileLeader(Observable.Return));
+        var work    = Record(hosts.GetService<IObservable<RaftNode>>().WhileLeader(run => Observable.Return(run.FencingToken)));
 
         await Assert.ThrowsAnyAsync<Exception>(
             () => hosts.GetListNode().ProposeAsync(ListStateMachine.HaltingCommand).WaitAsync(MaxWait));
@@ -124,7 +124,7 @@ public sealed class RaftHostTests : IDisposable
         await using var hosts = HostCluster.Create(1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance));
         var lease = hosts.GetService<IObservable<Option<Term>>>().FirstAsync(term => term.IsSome).ToTask(ContinuationScheduler);
         var work = hosts.GetService<IObservable<RaftNode<Arr<string>, string, int>>>()
-            .WhileLeader((node, term) => Observable.Return((node.Id, term))).FirstAsync().ToTask(ContinuationScheduler);
+            .WhileLeader((node, run) => Observable.Return((node.Id, run.FencingToken))).FirstAsync().ToTask(ContinuationScheduler);
 
         await hosts.First.StartAsync();
 

@@ -86,6 +86,6 @@ public sealed class StartChecksTests
 
     private sealed class Sender : IOutboxHandler<string>
     {
-        public Task HandleAsync(OutboxItem<string> item, long fencingToken, CancellationToken cancellationToken) => Task.CompletedTask;
+        public Task HandleAsync(OutboxItem<string> item, WorkContext context, CancellationToken cancellationToken) => Task.CompletedTask;
     }
 }

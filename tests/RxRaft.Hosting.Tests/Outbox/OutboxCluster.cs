@@ -35,8 +35,13 @@ internal sealed record Delivery(NodeId Node, OutboxItem<string> Item, Term Term,
 internal sealed class TestHandler(Func<OutboxItem<string>, Term, CancellationToken, Task> deliver, Action? onDisposed = null)
     : IOutboxHandler<string>, IDisposable
 {
-    public Task HandleAsync(OutboxItem<string> item, long fencingToken, CancellationToken cancellationToken) =>
-        deliver(item, Term.FromFencingToken(fencingToken), cancellationToken);
+    public WorkContext? Injected { get; init; }
+
+    public Task HandleAsync(OutboxItem<string> item, WorkContext context, CancellationToken cancellationToken)
+    {
+        Assert.Same(Injected ?? context, context);
+        return deliver(item, Term.FromFencingToken(context.FencingToken), cancellationToken);
+    }
 
     public void Dispose() => onDisposed?.Invoke();
 }
@@ -60,7 +65,7 @@ internal sealed class OutboxCluster : VirtualCluster<Outbox<string>, PostCommand
                     Deliveries.Add(new(node, item, term, Now, provider.GetRequiredService<TimeProvider>(), token));
                     return deliver?.Invoke(Deliveries[^1]) ?? Task.CompletedTask;
                 },
-                () => DisposedCount++));
+                () => DisposedCount++) { Injected = provider.GetRequiredService<WorkContext>() });
             if (getPriority is not null)
                 services.Configure<RaftOptions>(raft => raft.Protocol = raft.Protocol with { LeaderPriority = getPriority(node) });
             services.AddRaft(raft => configure?.Invoke(raft), new PostStateMachine())

@@ -17,13 +17,13 @@ public sealed class RunWhileLeaderTests : TaskContract
 {
     protected override Task RunAsync(IServiceProvider services, CancellationToken end) =>
         services.GetRequiredService<RaftNode>().RunWhileLeaderAsync(
-            (_, context, stop) => WorkAsync(services, context.ReportProgress, stop), ProgressTimeout, end);
+            (context, stop) => WorkAsync(services, context.ReportProgress, stop), ProgressTimeout, end);
 }
 
 public sealed class RunWhileOwnerTests : TaskContract
 {
     protected override Task RunAsync(IServiceProvider services, CancellationToken end) =>
-        Join(services).RunWhileOwnerAsync((_, context, stop) => WorkAsync(services, context.ReportProgress, stop), end);
+        Join(services).RunWhileOwnerAsync((context, stop) => WorkAsync(services, context.ReportProgress, stop), end);
 }
 
 public sealed class LeaderServiceTests : TaskContract

@@ -176,8 +176,9 @@ public sealed class LeaderLeaseTests
         public void Attach(SimulatedCluster cluster, bool allowsEarlyElections)
         {
             cluster.Events.OfType<SimulationEvent.Started>().Subscribe(started => cluster[started.Node].RunWhileLeaderAsync(
-                (term, leadershipLost) =>
+                (work, leadershipLost) =>
                 {
+                    var term = work.FencingToken;
                     RecordOverlaps(cluster, started.Node);
                     terms.Add(term);
                     running[started.Node] = (term, leadershipLost);

@@ -89,9 +89,9 @@ public sealed class LeaderWorkRunnerTests
     public void Next_run_waits_until_the_cancelled_run_has_ended()
     {
         var firstRun = new TaskCompletionSource();
-        _ = harness.Node.RunWhileLeaderAsync((term, leadershipLost) =>
+        _ = harness.Node.RunWhileLeaderAsync((work, leadershipLost) =>
         {
-            runs.Add((term, leadershipLost));
+            runs.Add((work.FencingToken, leadershipLost));
             return runs.Count == 1 ? firstRun.Task : Task.CompletedTask;
         });
         harness.BecomeLeader();
@@ -109,9 +109,9 @@ public sealed class LeaderWorkRunnerTests
     public void Work_does_not_run_for_a_lease_that_ended_while_the_previous_run_was_ending()
     {
         var firstRun = new TaskCompletionSource();
-        _ = harness.Node.RunWhileLeaderAsync((term, leadershipLost) =>
+        _ = harness.Node.RunWhileLeaderAsync((work, leadershipLost) =>
         {
-            runs.Add((term, leadershipLost));
+            runs.Add((work.FencingToken, leadershipLost));
             return firstRun.Task;
         });
         harness.BecomeLeader();
@@ -128,9 +128,9 @@ public sealed class LeaderWorkRunnerTests
     [Fact]
     public void Work_that_has_completed_does_not_run_again_in_the_same_term()
     {
-        _ = harness.Node.RunWhileLeaderAsync((term, leadershipLost) =>
+        _ = harness.Node.RunWhileLeaderAsync((work, leadershipLost) =>
         {
-            runs.Add((term, leadershipLost));
+            runs.Add((work.FencingToken, leadershipLost));
             return Task.CompletedTask;
         });
         harness.BecomeLeader();
@@ -144,9 +144,9 @@ public sealed class LeaderWorkRunnerTests
     [Fact]
     public void Work_that_fails_runs_again_and_does_not_end_the_call()
     {
-        var call = harness.Node.RunWhileLeaderAsync((term, leadershipLost) =>
+        var call = harness.Node.RunWhileLeaderAsync((work, leadershipLost) =>
         {
-            runs.Add((term, leadershipLost));
+            runs.Add((work.FencingToken, leadershipLost));
             throw new InvalidOperationException("work");
         });
         harness.BecomeLeader();
@@ -166,7 +166,7 @@ public sealed class LeaderWorkRunnerTests
     public async Task Cancelling_the_call_cancels_the_work_and_completes_the_call()
     {
         using var cancellation = new CancellationTokenSource();
-        var call = harness.Node.RunWhileLeaderAsync(runs.RunUntilCancelled, cancellation.Token);
+        var call = harness.Node.RunWhileLeaderAsync(runs.RunUntilCancelled, cancellationToken: cancellation.Token);
         harness.BecomeLeader();
 
         await cancellation.CancelAsync();
@@ -180,7 +180,7 @@ public sealed class LeaderWorkRunnerTests
     {
         harness.BecomeLeader();
 
-        _ = harness.Node.RunWhileLeaderAsync(runs.RunUntilCancelled, new CancellationToken(canceled: true));
+        _ = harness.Node.RunWhileLeaderAsync(runs.RunUntilCancelled, cancellationToken: new CancellationToken(canceled: true));
         harness.AdvanceBy(1);
 
         Assert.Empty(runs);
@@ -190,9 +190,9 @@ public sealed class LeaderWorkRunnerTests
     public async Task Disposing_the_node_cancels_the_work_and_waits_for_it_before_the_node_stops()
     {
         var work = new TaskCompletionSource();
-        var call = harness.Node.RunWhileLeaderAsync((term, leadershipLost) =>
+        var call = harness.Node.RunWhileLeaderAsync((context, leadershipLost) =>
         {
-            runs.Add((term, leadershipLost));
+            runs.Add((context.FencingToken, leadershipLost));
             return work.Task;
         });
         harness.BecomeLeader();

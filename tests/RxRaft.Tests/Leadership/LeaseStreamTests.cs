@@ -59,7 +59,7 @@ public sealed class LeaseStreamTests
         using var slow = harness.Node.Lease.Where(lease => lease.IsSome)
             .Subscribe(_ => harness.Scheduler.Sleep(TimeSpan.FromSeconds(1).Ticks));
         var leases = Record(harness.Node.Lease);
-        var runs = Record(harness.Node.WhileLeader(Observable.Return));
+        var runs = Record(harness.Node.WhileLeader(work => Observable.Return(work.FencingToken)));
 
         harness.BecomeLeader();
 

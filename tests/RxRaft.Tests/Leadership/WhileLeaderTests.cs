@@ -169,7 +169,7 @@ public sealed class WhileLeaderTests
     });
 
     private IDisposable Observe(Func<Term, IObservable<string>> work) =>
-        harness.Node.WhileLeader(token => work(Term.FromFencingToken(token)))
+        harness.Node.WhileLeader(context => work(Term.FromFencingToken(context.FencingToken)))
             .Subscribe(events.Add, error => events.Add($"error: {error.Message}"), () => events.Add("completed"));
 
     private void LoseAndRegainLease()

@@ -149,7 +149,7 @@ public sealed class BlockingObserverTests : IDisposable
     {
         var node = await StartLeader();
         using var isAwaited = new ManualResetEventSlim();
-        var first = node.WhileLeader(term => Observable.Return(term).Do(_ => isAwaited.Wait())).FirstAsync().ToTask();
+        var first = node.WhileLeader(run => Observable.Return(run.FencingToken).Do(_ => isAwaited.Wait())).FirstAsync().ToTask();
         var isDisposed = first.ContinueWith(
             _ => node.DisposeAsync().AsTask().Wait(MaxWait), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously,
             TaskScheduler.Default);

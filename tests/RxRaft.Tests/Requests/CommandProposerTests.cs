@@ -193,7 +193,7 @@ public sealed class CommandProposerTests
         Assert.Throws<ArgumentNullException>("command", () => { _ = cluster.LeaderNode.TryProposeAsync(null!); });
         Assert.Throws<ArgumentNullException>("read", () => { _ = cluster.LeaderNode.ReadAsync<int>(read: null!); });
         Assert.Throws<ArgumentNullException>("change", () => { _ = cluster.LeaderNode.ChangeMembershipAsync(null!); });
-        Assert.Throws<ArgumentNullException>("work", () => { _ = cluster.LeaderNode.RunWhileLeaderAsync(null!, CancellationToken.None); });
+        Assert.Throws<ArgumentNullException>("work", () => { _ = cluster.LeaderNode.RunWhileLeaderAsync(null!); });
     }
 
     [Fact]

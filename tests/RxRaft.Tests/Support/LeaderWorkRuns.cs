@@ -8,9 +8,9 @@ namespace RxRaft.Tests;
 internal sealed class LeaderWorkRuns : List<(long Term, CancellationToken Lost)>
 {
     /// <summary>Work that runs until it is cancelled.</summary>
-    public Task RunUntilCancelled(long term, CancellationToken leadershipLost)
+    public Task RunUntilCancelled(WorkContext work, CancellationToken leadershipLost)
     {
-        Add((term, leadershipLost));
+        Add((work.FencingToken, leadershipLost));
         var cancelled = new TaskCompletionSource();
         leadershipLost.Register(cancelled.SetResult);
         return cancelled.Task;

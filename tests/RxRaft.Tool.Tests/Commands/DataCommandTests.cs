@@ -200,7 +200,7 @@ public sealed class DataCommandTests(DataCommandTests.Service service) : IClassF
 
     private sealed class Report : IScheduledJob
     {
-        public Task ExecuteAsync(JobRun run, CancellationToken cancellationToken) => Task.CompletedTask;
+        public Task ExecuteAsync(JobContext run, CancellationToken cancellationToken) => Task.CompletedTask;
     }
 
     private sealed class Limits

@@ -118,7 +118,7 @@ internal static class WithHost
     {
         public static readonly TaskCompletionSource HasRun = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public Task ExecuteAsync(JobRun run, CancellationToken cancellationToken) => Task.FromResult(HasRun.TrySetResult());
+        public Task ExecuteAsync(JobContext run, CancellationToken cancellationToken) => Task.FromResult(HasRun.TrySetResult());
     }
 
     private sealed class Idle : BackgroundService

@@ -12,7 +12,7 @@ internal sealed class OrderLimits
 
 internal sealed class ReportSender : IOutboxHandler<Booking>
 {
-    public Task HandleAsync(OutboxItem<Booking> item, long fencingToken, CancellationToken cancellationToken) =>
+    public Task HandleAsync(OutboxItem<Booking> item, WorkContext context, CancellationToken cancellationToken) =>
         Console.Out.WriteLineAsync($"Reported {item.Value.Id}");
 }
 
@@ -56,5 +56,5 @@ internal static class Gauges
 
 internal sealed class Closing : IScheduledJob
 {
-    public Task ExecuteAsync(JobRun run, CancellationToken cancellationToken) => Console.Out.WriteLineAsync("Closing the books");
+    public Task ExecuteAsync(JobContext run, CancellationToken cancellationToken) => Console.Out.WriteLineAsync("Closing the books");
 }

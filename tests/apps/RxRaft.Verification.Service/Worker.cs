@@ -75,7 +75,7 @@ internal sealed class Worker(
     {
         await using var group = workers.Join("verification", configuration.GetValue<int>("Partitions"));
         var partitions = group.RunWhileOwnerAsync(
-            (partition, context, stop) => WorkAsync($"{partition.Number}", context, int.MaxValue, stop), stoppingToken);
+            (partition, stop) => WorkAsync($"{partition.Number}", partition, int.MaxValue, stop), stoppingToken);
         await foreach (var ended in Task.WhenEach(partitions, UseLockAsync(stoppingToken), FollowSettingsAsync(stoppingToken)))
             if (!ended.IsCanceled) await ended;
     }

@@ -7,7 +7,7 @@ namespace RxRaft.Coordination;
 public interface IScheduledJob
 {
     /// <summary>Does the work of one occurrence. Each attempt has a new instance in its own scope, and starts on the thread pool.</summary>
-    /// <param name="run">The occurrence, and the fencing token for your store.</param>
+    /// <param name="context">The occurrence and the fencing token. An injected <see cref="WorkContext"/> is the same object.</param>
     /// <param name="cancellationToken">
     /// Cancelled at the end of the <see cref="JobOptions.GracePeriod"/> when the host stops, when this process loses its lease or the job,
     /// when an operator skips the occurrence, and by a progress timeout or a health check. Each attempt has its own token. That is also
@@ -17,19 +17,28 @@ public interface IScheduledJob
     /// If it completes before the token is cancelled, the occurrence is done. If it throws, it is retried as the <see cref="JobOptions"/>
     /// say, in another process if there is one. A process can also die just after the work, so it must be idempotent.
     /// </returns>
-    Task ExecuteAsync(JobRun run, CancellationToken cancellationToken);
+    Task ExecuteAsync(JobContext context, CancellationToken cancellationToken);
 }
 
-/// <summary>One attempt of a job. Its times are in UTC.</summary>
-/// <param name="Occurrence">The time in the schedule. It is the same in each attempt, so use it instead of the clock.</param>
-/// <param name="FencingToken">Above those of all earlier attempts of this job, also after a restore. Store it in 64 bits.</param>
-/// <param name="Attempt">Counts the attempts of this occurrence, from 1. It also counts those that RxRaft has cancelled.</param>
-/// <param name="LastCompleted">The last occurrence that was completed; null at first. Any since then were skipped or given up.</param>
-/// <param name="IsManual">Whether an operator has asked for this run. The occurrence is then the time of that request.</param>
-public sealed record JobRun(
-    DateTimeOffset Occurrence, long FencingToken, int Attempt = 1, DateTimeOffset? LastCompleted = null, bool IsManual = false)
+/// <summary>One attempt of a job. Its fencing token is above those of all earlier attempts, also after a restore.</summary>
+/// <param name="occurrence">The value of <see cref="Occurrence"/>.</param>
+/// <param name="fencingToken">The value of <see cref="WorkContext.FencingToken"/>.</param>
+/// <remarks>One that you create reports to nothing, and serves a unit test of your job.</remarks>
+public sealed class JobContext(DateTimeOffset occurrence, long fencingToken) : WorkContext(fencingToken)
 {
     private volatile bool isMarkedCompleted;
+
+    /// <summary>The time in the schedule, in UTC. It is the same in each attempt, so use it instead of the clock.</summary>
+    public DateTimeOffset Occurrence => occurrence;
+
+    /// <summary>Counts the attempts of this occurrence, from 1. It also counts those that RxRaft has cancelled.</summary>
+    public int Attempt { get; init; } = 1;
+
+    /// <summary>The last occurrence that was completed, in UTC; null at first. Any since then were skipped or given up.</summary>
+    public DateTimeOffset? LastCompleted { get; init; }
+
+    /// <summary>Whether an operator has asked for this run. The occurrence is then the time of that request.</summary>
+    public bool IsManual { get; init; }
 
     internal bool IsMarkedCompleted => isMarkedCompleted;
 
@@ -39,12 +48,4 @@ public sealed record JobRun(
     /// your last write, if that write does not take the cancellation token.
     /// </remarks>
     public void MarkCompleted() => isMarkedCompleted = true;
-
-    /// <summary>Compares the public values, and ignores <see cref="MarkCompleted"/>.</summary>
-    public bool Equals(JobRun? other) => GetValues() == other?.GetValues();
-
-    /// <inheritdoc/>
-    public override int GetHashCode() => GetValues().GetHashCode();
-
-    private (DateTimeOffset, long, int, DateTimeOffset?, bool) GetValues() => (Occurrence, FencingToken, Attempt, LastCompleted, IsManual);
 }

@@ -35,10 +35,10 @@ internal sealed class JobHost<T>(IServiceProvider services, string group, JobSch
         member.FinishWork = shutdownTimeout => runner.CloseAsync(gracePeriod, shutdownTimeout);
         member.Add(new(RunAsync, OnEnded: _ => { }, ReportsProgress: true));
 
-        Task RunAsync(OwnedPartition owned, WorkContext context, CancellationToken stop) =>
-            workers.Services.Work.RunAsync(work: null, () => runner.RunAsync(owned, context, stop));
+        Task RunAsync(WorkContext context, CancellationToken stop) =>
+            workers.Services.Work.RunAsync(work: null, () => runner.RunAsync(member.Self.Id, context, stop));
     }
 
-    private Task RunAttemptAsync(JobRun run, WorkContext context, CancellationToken stop) =>
-        workers.Services.RunAsync(new(group), options, context, () => scopes.RunAsync<T>(job => job.ExecuteAsync(run, stop), context));
+    private Task RunAttemptAsync(JobContext run, CancellationToken stop) =>
+        workers.Services.RunAsync(new(group), options, run, () => scopes.RunAsync<T>(job => job.ExecuteAsync(run, stop), run));
 }

@@ -10,7 +10,7 @@ namespace RxRaft.Coordination;
 /// <summary>The work on the partition of a job. It brings the calendar, makes attempts and reports them. The cluster decides.</summary>
 /// <param name="execute">Calls the application's job.</param>
 internal sealed class JobRunner(
-    string group, JobSchedule schedule, JobDefinition definition, Func<JobRun, WorkContext, CancellationToken, Task> execute,
+    string group, JobSchedule schedule, JobDefinition definition, Func<JobContext, CancellationToken, Task> execute,
     WorkerServices services, IProcessEnvironment process)
 {
     /// <summary>The owner then asks again, in case the cluster's wall clock was wrong and has been set back.</summary>
@@ -57,9 +57,9 @@ internal sealed class JobRunner(
         isGracePeriodOver = true;
     }
 
-    public async Task RunAsync(OwnedPartition partition, WorkContext context, CancellationToken stop)
+    public async Task RunAsync(Guid member, WorkContext context, CancellationToken stop)
     {
-        var owner = new JobOwner(new(group, partition.Owner.Id), services.Leases.Holder, partition.FencingToken);
+        var owner = new JobOwner(new(group, member), services.Leases.Holder, context.FencingToken);
         await report.WaitAsync(stop).ConfigureAwait(false);
         for (JobPosition? position = null; !Volatile.Read(ref isClosed);)
         {
@@ -98,7 +98,7 @@ internal sealed class JobRunner(
             .TakeUntil(Observable.Timer(MaxWait, services.Scheduler))
             .FirstOrDefaultAsync();
 
-    private async Task<JobAnswer?> AttemptAsync(JobRun run, string? lastFailure, WorkContext context, CancellationToken stop)
+    private async Task<JobAnswer?> AttemptAsync(JobContext run, string? lastFailure, WorkContext context, CancellationToken stop)
     {
         var returned = new TaskCompletionSource();
         lock (gate)
@@ -124,7 +124,7 @@ internal sealed class JobRunner(
         return await report.ConfigureAwait(false);
     }
 
-    private async Task<AttemptReport> ExecuteAsync(JobRun run, WorkContext context, CancellationToken stop)
+    private async Task<AttemptReport> ExecuteAsync(JobContext run, WorkContext context, CancellationToken stop)
     {
         var (activity, clock) = (JobTelemetry.Begin(name, run), services.Scheduler.StartStopwatch());
         string? abortCause = null;
@@ -136,7 +136,8 @@ internal sealed class JobRunner(
         try
         {
             // What an attempt reports only restarts its progress timeout: it may still fail at its last step.
-            await execute(run, new(run.FencingToken, onFirstProgress: null, Abort), cancellation.Token).ConfigureAwait(false);
+            run.OnAbort = Abort;
+            await execute(run, cancellation.Token).ConfigureAwait(false);
         }
         catch (Exception failure)
         {

@@ -141,8 +141,8 @@ internal readonly record struct JobReview(DateTimeOffset Time, string Group) : I
 /// <param name="Recorded">What this command has added to the history.</param>
 internal sealed record JobAnswer(JobPosition Position, OpenOccurrence? Run, DateTimeOffset? LastCompleted, Arr<JobRecord> Recorded)
 {
-    public JobRun? CreateRun() => Run is { Attempt: { } attempt }
-        ? new(Run.Occurrence, attempt.Token, attempt.Number, LastCompleted, IsManual: Run.Author is not null)
+    public JobContext? CreateRun() => Run is { Attempt: { } attempt }
+        ? new(Run.Occurrence, attempt.Token) { Attempt = attempt.Number, LastCompleted = LastCompleted, IsManual = Run.Author is not null }
         : null;
 }
 

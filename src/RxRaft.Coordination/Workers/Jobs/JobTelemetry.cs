@@ -15,7 +15,7 @@ internal sealed class JobTelemetry(IMeterFactory? meters = null)
         new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.01, 0.1, 1, 5, 15, 60, 300, 900, 3_600, 14_400] });
 
     /// <summary>Begins a trace of its own, and makes it the current one. Null without a listener.</summary>
-    public static Activity? Begin(string job, JobRun run)
+    public static Activity? Begin(string job, JobContext run)
     {
         try
         {

@@ -26,7 +26,7 @@ internal sealed class RestartableGroup(IServiceProvider provider, string name) :
     protected override IProxyTarget CreateTarget(SingletonRegistration added) => this;
 
     protected override IEnumerable<PartitionWork> CreateWork() => Registrations.Select(service => new PartitionWork(
-        (_, context, stop) => RunAsync(service, context, stop), OnEnded: _ => { }, service.Options.ProgressTimeout is not null));
+        (context, stop) => RunAsync(service, context, stop), OnEnded: _ => { }, service.Options.ProgressTimeout is not null));
 
     private async Task RunAsync(SingletonRegistration service, WorkContext context, CancellationToken stop)
     {

@@ -115,7 +115,7 @@ internal sealed class StartOnceGroup(IServiceProvider provider, string name) : S
     }
 
     protected override IEnumerable<PartitionWork> CreateWork() =>
-        [new((_, context, stop) => RunAsync(context, stop), OnEnded: _ => { }, services.All(one => one.ProgressTimeout is not null))];
+        [new(RunAsync, OnEnded: _ => { }, services.All(one => one.ProgressTimeout is not null))];
 
     private async Task RunAsync(WorkContext context, CancellationToken stop)
     {

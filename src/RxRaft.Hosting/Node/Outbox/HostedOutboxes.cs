@@ -39,11 +39,12 @@ internal sealed class HostedOutboxes(
     public IEnumerable<OutboxMeasurement> Measure() => runners.Select(runner => runner.Measure()).OfType<OutboxMeasurement>();
 
     /// <summary>Returns the function that gives each item to a handler in a scope of its own.</summary>
-    public Func<OutboxItem<TItem>, long, CancellationToken, Task> BindHandler<TItem, THandler>() where THandler : IOutboxHandler<TItem>
+    public Func<OutboxItem<TItem>, WorkContext, CancellationToken, Task> BindHandler<TItem, THandler>()
+        where THandler : IOutboxHandler<TItem>
     {
         var work = new WorkId($"outbox:{typeof(THandler).Name}") { LeaseLifetime = TimeSpan.Zero };
-        return (item, fencingToken, cancellationToken) => process.Work.RunAsync(
-            work, () => scopes.RunAsync<THandler>(handler => handler.HandleAsync(item, fencingToken, cancellationToken)));
+        return (item, context, cancellationToken) => process.Work.RunAsync(
+            work, () => scopes.RunAsync<THandler>(handler => handler.HandleAsync(item, context, cancellationToken), context));
     }
 
     /// <remarks>When a receiver is down, a whole backlog fails at once.</remarks>

@@ -9,7 +9,10 @@ public interface IOutboxHandler<T>
 {
     /// <summary>Does the work of one item. If it returns, the item is removed; if it throws, it is called again after a backoff.</summary>
     /// <param name="item">It is done <b>at least once</b>, so pass its key to the receiver, which must ignore repetitions.</param>
-    /// <param name="fencingToken">A receiver that rejects lower tokens than it has seen is safe from a deposed leader.</param>
+    /// <param name="context">
+    /// A receiver that rejects lower fencing tokens than it has seen is safe from a deposed leader. The services of this call can inject
+    /// the same object. Only a return counts as progress, so <see cref="WorkContext.ReportProgress"/> has no effect.
+    /// </param>
     /// <param name="cancellationToken">
     /// Cancelled when the node loses its lease or stops, and after <see cref="OutboxOptions.HandlerTimeout"/>. A return after that does not
     /// count as a success: the item is attempted again.
@@ -20,5 +23,5 @@ public interface IOutboxHandler<T>
     /// succeed, return before the token is cancelled. Until it returns, the commands that it proposes at this node are accepted although
     /// a state or a log is full, or disk space is low. That ends at one and a half times the limit of the state.
     /// </remarks>
-    Task HandleAsync(OutboxItem<T> item, long fencingToken, CancellationToken cancellationToken);
+    Task HandleAsync(OutboxItem<T> item, WorkContext context, CancellationToken cancellationToken);
 }

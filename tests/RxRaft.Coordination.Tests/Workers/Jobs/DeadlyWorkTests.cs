@@ -170,7 +170,7 @@ public sealed class DeadlyWorkTests
     private sealed class Work(DeadlyWorkTests test, NodeId node, IServiceProvider services, bool isService)
         : BackgroundService, IScheduledJob
     {
-        public Task ExecuteAsync(JobRun run, CancellationToken cancellationToken) =>
+        public Task ExecuteAsync(JobContext run, CancellationToken cancellationToken) =>
             RunAsync(isDeadly: true, context: null, cancellationToken);
 
         protected override Task ExecuteAsync(CancellationToken stoppingToken) => isService
@@ -179,7 +179,7 @@ public sealed class DeadlyWorkTests
 
         private Task RunPartitionsAsync(CancellationToken stoppingToken) => services.GetRequiredService<RaftWorkers>()
             .Join("report", partitions: 6)
-            .RunWhileOwnerAsync((partition, context, stop) => RunAsync(isDeadly: partition.Number == 4, context, stop), stoppingToken);
+            .RunWhileOwnerAsync((partition, stop) => RunAsync(isDeadly: partition.Number == 4, partition, stop), stoppingToken);
 
         private async Task RunAsync(bool isDeadly, WorkContext? context, CancellationToken stop)
         {

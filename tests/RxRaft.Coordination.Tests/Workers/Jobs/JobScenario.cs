@@ -12,7 +12,7 @@ public abstract class JobScenario : IDisposable
 {
     private protected WorkerFleet Fleet { get; } = new();
 
-    protected List<(string Process, JobRun Run)> Starts { get; } = [];
+    protected List<(string Process, JobContext Run)> Starts { get; } = [];
 
     protected Dictionary<string, SimulatedClient> Clients { get; } = [];
 
@@ -75,7 +75,7 @@ public abstract class JobScenario : IDisposable
 
     protected sealed class Report(JobScenario test, string process, TimeProvider time) : IScheduledJob
     {
-        public Task ExecuteAsync(JobRun run, CancellationToken cancellationToken)
+        public Task ExecuteAsync(JobContext run, CancellationToken cancellationToken)
         {
             test.Starts.Add((process, run));
             return test.Work(process, time, cancellationToken);

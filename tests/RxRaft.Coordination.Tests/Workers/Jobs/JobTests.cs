@@ -129,6 +129,21 @@ public sealed class JobTests : JobScenario
     }
 
     [Fact]
+    public void Injected_context_is_the_argument_of_the_job()
+    {
+        WorkContext? injected = null;
+        Add("a", raft => raft.AddJob<Report>("report", "0 3 * * *").Services.AddScoped(own =>
+        {
+            injected = own.GetRequiredService<WorkContext>();
+            return new Report(this, "a", own.GetRequiredService<TimeProvider>());
+        }));
+
+        Skip(hours: 3, seconds: 10);
+
+        Assert.Same(Assert.Single(Starts).Run, injected);
+    }
+
+    [Fact]
     public void Options_of_the_workers_may_follow_a_job()
     {
         var lifetime = TimeSpan.FromSeconds(42);

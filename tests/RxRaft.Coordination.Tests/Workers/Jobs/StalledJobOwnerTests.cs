@@ -55,7 +55,7 @@ public sealed class StalledJobOwnerTests : IDisposable
 
     private sealed class Report(StalledJobOwnerTests test, NodeId node, TimeProvider time) : IScheduledJob
     {
-        public async Task ExecuteAsync(JobRun run, CancellationToken cancellationToken)
+        public async Task ExecuteAsync(JobContext run, CancellationToken cancellationToken)
         {
             test.starts.Add(node);
             await Task.Delay(test.runTime, time, cancellationToken);

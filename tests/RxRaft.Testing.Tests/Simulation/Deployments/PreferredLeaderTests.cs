@@ -183,7 +183,8 @@ public sealed class PreferredLeaderTests : IDisposable
     {
         StartWithoutFirst(1, 0, 0);
         var (leader, works) = (store.Leader, new List<Term>());
-        using var work = Cluster[leader].WhileLeader(Observable.Return).Select(Term.FromFencingToken).Subscribe(works.Add);
+        using var work = Cluster[leader].WhileLeader(run => Observable.Return(Term.FromFencingToken(run.FencingToken)))
+            .Subscribe(works.Add);
 
         Cluster.RunFor(Second);
         store.Cluster.Await(store.Put(leader, "still", "serves"));

@@ -60,7 +60,7 @@ internal sealed class FailingDeployment() : Deployment(replicaCount: 3)
         return latencies;
     }
 
-    private Task WorkAsync(OwnedPartition partition, CancellationToken stop)
+    private Task WorkAsync(PartitionContext partition, CancellationToken stop)
     {
         if (isStoreDown)
         {

@@ -37,7 +37,7 @@ internal sealed class JobDeployment(int jobs, int replicas) : Deployment(replica
 
     protected override Task BeginWorkAsync(int index) => WaitAsync(() => GetReplica(index).Joins >= jobs);
 
-    private void Record(JobRun run)
+    private void Record(JobContext run)
     {
         // A run does not know the name of its job. Only first attempts count, so that a repetition cannot hide a job that is missing.
         if (run.Attempt == 1) delays.GetOrAdd(run.Occurrence, _ => []).Enqueue((DateTimeOffset.UtcNow - run.Occurrence).TotalMilliseconds);
@@ -45,7 +45,7 @@ internal sealed class JobDeployment(int jobs, int replicas) : Deployment(replica
 
     private sealed class Job(JobDeployment deployment) : IScheduledJob
     {
-        public Task ExecuteAsync(JobRun run, CancellationToken cancellationToken)
+        public Task ExecuteAsync(JobContext run, CancellationToken cancellationToken)
         {
             deployment.Record(run);
             return Task.CompletedTask;

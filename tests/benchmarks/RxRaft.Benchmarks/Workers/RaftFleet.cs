@@ -30,7 +30,7 @@ internal sealed class RaftFleet(int partitions) : IWorkerFleet
         await host.StartAsync();
         host.Services.GetRequiredService<RaftWorkers>().Join("idle", partitions).WhileOwner(Own).Subscribe();
 
-        IObservable<int> Own(OwnedPartition partition) => owners.TryAdd(partition.Number, host)
+        IObservable<int> Own(PartitionContext partition) => owners.TryAdd(partition.Number, host)
             ? Observable.Never<int>().Finally(() => owners.TryRemove(partition.Number, out _))
             : throw new InvalidOperationException($"Partition {partition.Number} has two owners");
     }

@@ -40,7 +40,7 @@ internal sealed class Bookkeeping(Shop shop)
 
     private bool mayBePaused;
     private int removals;
-    private (JobRun Run, int History)? latest;
+    private (JobContext Run, int History)? latest;
     private (int History, DateTimeOffset Start) checkedPeriod;
     private DateTimeOffset? firstUnchecked;
     private TimeSpan completedAt;
@@ -101,7 +101,7 @@ internal sealed class Bookkeeping(Shop shop)
 
     private bool IsAlarmDue() => IsLate && latest?.History == History && !IsRemovalPending && !WasWallClockWrong;
 
-    private async Task CloseAsync(Job job, JobRun run, CancellationToken stop)
+    private async Task CloseAsync(Job job, JobContext run, CancellationToken stop)
     {
         started.Add(run.Occurrence);
         if (!Store.WasPaused(job.Process) && !WasWallClockWrong) CheckOrder(run);
@@ -112,7 +112,7 @@ internal sealed class Bookkeeping(Shop shop)
         completedAt = shop.Swarm.Now;
     }
 
-    private void CheckOrder(JobRun run)
+    private void CheckOrder(JobContext run)
     {
         var before = latest?.History == History && !IsRemovalPending ? latest?.Run : null;
         latest = (run, History);
@@ -235,7 +235,7 @@ internal sealed class Bookkeeping(Shop shop)
 
     private sealed class Runs(Bookkeeping owner, Job job, WorkContext context) : BackgroundService, IScheduledJob
     {
-        public Task ExecuteAsync(JobRun run, CancellationToken cancellationToken) => owner.CloseAsync(job, run, cancellationToken);
+        public Task ExecuteAsync(JobContext run, CancellationToken cancellationToken) => owner.CloseAsync(job, run, cancellationToken);
 
         protected override async Task ExecuteAsync(CancellationToken stoppingToken)
         {

@@ -150,7 +150,7 @@ internal sealed class Exports(Swarm swarm)
             }
         }
 
-        public Task ExecuteAsync(JobRun run, CancellationToken cancellationToken) =>
+        public Task ExecuteAsync(JobContext run, CancellationToken cancellationToken) =>
             exports.CallPartnerAsync(process, time, cancellationToken);
     }
 }

@@ -134,7 +134,7 @@ internal sealed class Indexers
         }
         else
         {
-            await group.RunWhileOwnerAsync((partition, context, stop) => RunAsync(CreateWork(job, partition, context, stop)), end);
+            await group.RunWhileOwnerAsync((partition, stop) => RunAsync(CreateWork(job, partition, context: partition, stop)), end);
         }
     }
 
@@ -148,7 +148,7 @@ internal sealed class Indexers
         () => Store.Begin(work),
         _ => Observable.Interval(TimeSpan.FromSeconds(1), work.Job.Get<IScheduler>()).Do(_ => Store.Write(work)));
 
-    private Work CreateWork(Job job, OwnedPartition partition, WorkContext? context, CancellationToken stop)
+    private Work CreateWork(Job job, PartitionContext partition, WorkContext? context, CancellationToken stop)
     {
         Starts++;
         var name = GetPartitions(job.Process)[partition.Number];

@@ -79,7 +79,7 @@ internal sealed class MailServers(Shop shop)
 
     internal sealed class Sender(MailServers servers, TimeProvider time) : IOutboxHandler<long>
     {
-        public Task HandleAsync(OutboxItem<long> item, long fencingToken, CancellationToken cancellationToken) =>
+        public Task HandleAsync(OutboxItem<long> item, WorkContext context, CancellationToken cancellationToken) =>
             servers.SendAsync(item, time, cancellationToken);
     }
 }

@@ -100,7 +100,7 @@ internal sealed class Shipments(Swarm swarm)
         /// <remarks>Only the bad release has a timeout, and so is known to report progress.</remarks>
         protected override Task ExecuteAsync(CancellationToken stoppingToken) => workers
             .Join(Group, shipments.servedAt.Length, configure: work => work.ProgressTimeout = shipments.hasBadRelease ? Step : null)
-            .RunWhileOwnerAsync((partition, context, stop) => WorkAsync(partition.Number, context, stop), stoppingToken);
+            .RunWhileOwnerAsync((partition, stop) => WorkAsync(partition.Number, partition, stop), stoppingToken);
 
         private async Task WorkAsync(int partition, WorkContext context, CancellationToken stop)
         {

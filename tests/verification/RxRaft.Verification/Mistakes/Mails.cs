@@ -72,8 +72,8 @@ internal static class Mails
 
     private sealed class Sender(SmallApp app, MailServer server, IServiceProvider services) : IOutboxHandler<string>
     {
-        public Task HandleAsync(OutboxItem<string> item, long fencingToken, CancellationToken cancellationToken) =>
-            server.SendAsync(new(services, fencingToken, cancellationToken), item.Key, hasKey: app.IsRight);
+        public Task HandleAsync(OutboxItem<string> item, WorkContext context, CancellationToken cancellationToken) =>
+            server.SendAsync(new(services, context.FencingToken, cancellationToken), item.Key, hasKey: app.IsRight);
     }
 
     private sealed record Members(Outbox<string> Unsent);

@@ -77,7 +77,7 @@ internal sealed record SmallApp(Swarm Swarm, bool IsRight, bool Yields)
 
     private sealed class Service(IServiceProvider services, Func<Call, Task> work) : BackgroundService, IScheduledJob
     {
-        public Task ExecuteAsync(JobRun run, CancellationToken cancellationToken) =>
+        public Task ExecuteAsync(JobContext run, CancellationToken cancellationToken) =>
             work(new(services, run.FencingToken, cancellationToken) { Occurrence = run.Occurrence });
 
         protected override Task ExecuteAsync(CancellationToken stoppingToken) => work(new(services, Token: 0, stoppingToken));

@@ -54,9 +54,9 @@ internal sealed class OutboxCheck(SeededRandom random, Action<string> fail)
             var node = cluster.GetNode<JobState, JobCommand, bool>(started.Node);
             var runner = new OutboxRunner<JobState, JobCommand, bool, int>(
                 node, state => state.Jobs, key => new(JobAction.RemoveJob, Text: key),
-                (item, token, cancelled) => Handle(cluster, node, item, Term.FromFencingToken(token), cancelled), settings,
+                (item, work, cancelled) => Handle(cluster, node, item, Term.FromFencingToken(work.FencingToken), cancelled), settings,
                 new(node.Runtime.Report, drainTimeout: settings.HandlerTimeout), (_, _, _) => { });
-            _ = node.RunWhileLeaderAsync((token, lost) => runner.RunAsync(Term.FromFencingToken(token), lost));
+            _ = node.RunWhileLeaderAsync((work, lost) => runner.RunAsync(Term.FromFencingToken(work.FencingToken), lost));
         });
     }
 
