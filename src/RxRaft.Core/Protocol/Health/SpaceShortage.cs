@@ -17,8 +17,8 @@ namespace RxRaft.Protocol;
 /// </remarks>
 internal static class SpaceShortage
 {
-    /// <summary>At this multiple of its limit, a full log has no room for essential commands either.</summary>
-    private const double LogReserveEnd = 1.5;
+    /// <summary>At this multiple of its limit, a full log or state has no room for essential commands either.</summary>
+    public const double ReserveEnd = 1.5;
 
     /// <summary>From the least to the most harmful.</summary>
     private enum Severity { None, FullState, OnReserve, Critical }
@@ -40,7 +40,7 @@ internal static class SpaceShortage
     /// <summary>Returns the worst shortage of the node itself.</summary>
     public static Shortage GetOwn(NodeState state) =>
         state.Space.Disk >= DiskSpace.Critical ? Shortage.CriticalDisk
-        : IsLogFull(state, LogReserveEnd) ? Shortage.CriticalLog
+        : IsLogFull(state, ReserveEnd) ? Shortage.CriticalLog
         : state.Space.IsShort ? Shortage.Disk
         : IsLogFull(state) ? Shortage.FullLog
         : StateQuota.IsFull(state) ? Shortage.FullState

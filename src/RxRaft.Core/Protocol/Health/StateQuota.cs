@@ -10,8 +10,9 @@ internal static class StateQuota
 
     public static bool IsFull(NodeState state) => state.HasAlarm(AlarmKind.StateFull);
 
-    /// <summary>Whether essential commands may still add data. As for a log, the reserve is half of the limit.</summary>
-    public static bool HasReserve(NodeState state) => state.Space.Sizes is not { } sizes || sizes.Total - sizes.Limit < sizes.Limit / 2;
+    /// <summary>Whether essential commands may still add data.</summary>
+    public static bool HasReserve(NodeState state) =>
+        state.Space.Sizes is not { } sizes || sizes.Total < (long)(SpaceShortage.ReserveEnd * sizes.Limit);
 
     /// <summary>Returns the bytes by which the states can grow until they are full; null if they have not been measured.</summary>
     public static long? GetRoom(NodeState state) => IsFull(state) ? 0 : state.Space.Sizes?.Limit - state.Space.Sizes?.Total;
