@@ -95,7 +95,7 @@ public static class RaftEndpointRouteBuilderExtensions
         restricted.MapPut("confirmation", endpoints.ConfirmRestore)
             .Describe("ConfirmRaftRestore", "Lets a restored cluster serve before a majority of its peers has joined.", 409, 504);
         restricted.MapPut("upgrade", endpoints.FinishUpgrade)
-            .Describe("FinishRaftUpgrade", "Activates the feature levels and parts that a limit holds back.", 409, 504);
+            .Describe("FinishRaftUpgrade", "Activates the feature levels and parts that HoldUpgrades holds back.", 409, 504);
         restricted.MapPut("admission/{seconds}", endpoints.AdmitCommands)
             .Describe("AdmitRaftCommands", "Accepts all commands for a while although the state is full.", 400, 409, 504);
         restricted.MapPut("outbox", endpoints.StartOutbox)

@@ -25,7 +25,7 @@ public sealed record ClusterStatus(
     public string? ToleranceDescription { get; init; }
 
     /// <summary>
-    /// Why a feature level or a new part waits, and what to do, in one line of English: a member is too old, a limit holds it back, or
+    /// Why a feature level or a new part waits, and what to do, in one line of English: a member is too old, a member holds it back, or
     /// <c>UpgradeState</c> fails. Null if no upgrade is under way.
     /// </summary>
     public string? UpgradeDescription { get; init; }

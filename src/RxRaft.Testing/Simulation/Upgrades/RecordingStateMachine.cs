@@ -6,9 +6,8 @@ using static RxRaft.Testing.VersionComparison;
 namespace RxRaft.Testing;
 
 /// <summary>One version of a state machine. It records the outcome of each command, for a comparison with another version.</summary>
-/// <param name="maxLevel">Keeps the cluster from rising further; null for that of the state machine.</param>
 internal sealed class RecordingStateMachine<TState, TCommand, TResult>(
-    WorkloadDefinition<TState, TCommand, TResult> definition, SkippedTime skipped, int? maxLevel = null)
+    WorkloadDefinition<TState, TCommand, TResult> definition, SkippedTime skipped)
     : StateMachineWrapper<TState, TCommand, TResult>(definition.StateMachine)
 {
     /// <summary>A recurring timer never ends, and the cluster may have to apply each one that a skip passes.</summary>
@@ -39,8 +38,6 @@ internal sealed class RecordingStateMachine<TState, TCommand, TResult>(
     public IEnumerable<string> NeverApplied => GetCommandTypes().Except(appliedTypes).Select(type => type!.Name);
 
     public IEnumerable<string> NeverCompared => GetCommandTypes().Except(comparedTypes).Select(type => type!.Name);
-
-    public override int MaxFeatureLevel => maxLevel ?? base.MaxFeatureLevel;
 
     public override Option<Timer<TCommand>> GetNextTimer(TState state)
     {

@@ -54,8 +54,9 @@ public static class RollingUpgradeTest
         int level, ulong seed)
     {
         var skipped = new SkippedTime();
-        var oldProgram = new RecordingStateMachine<TOldState, TOldCommand, TOldResult>(oldVersion, skipped, level);
+        var oldProgram = new RecordingStateMachine<TOldState, TOldCommand, TOldResult>(oldVersion, skipped);
         var newProgram = new RecordingStateMachine<TState, TCommand, TResult>(newVersion, skipped);
+        var stopsEarly = level > oldProgram.MinFeatureLevel && level < oldProgram.MaxFeatureLevel;
         var options = SimulatedClusterOptions.Create(nodes: 3, seed).WithStateMachine(oldProgram) with
         {
             Protocol = ProtocolOptions.Paper with
@@ -63,6 +64,10 @@ public static class RollingUpgradeTest
                 Snapshots = new() { Entries = 2 * CommandsPerStep - 1, TrailingEntries = 0 },
                 HoldUpgrades = true,
             },
+
+            // On the way to a middle level, the nodes announce no higher one, like an earlier release.
+            Step = (state, input) => Raft.Step(
+                stopsEarly ? state.WithInfo(state.Identity.Info with { Parts = [new(PartLevel.Main, 1, level)] }) : state, input),
         };
         using var cluster = new SimulatedCluster(options, new HistoricalScheduler(Start)).Start();
         var (random, commandCount, upgraded) = (new SeededRandom(seed), 0, new Dictionary<NodeId, bool>());
@@ -77,6 +82,7 @@ public static class RollingUpgradeTest
             WaitForSnapshotsAt(level);
         }
 
+        stopsEarly = false;
         Deploy(isNew: true, holds: true);
         Deploy(isNew: false, holds: true);
         Deploy(isNew: true, holds: false);

@@ -1,3 +1,4 @@
+using System.Collections.Generic;
 using static RxRaft.Tests.DocumentedChanges;
 
 namespace RxRaft.Tests;
@@ -30,6 +31,18 @@ public sealed class RollingUpgradeTestTests
     [Fact]
     public void Deleted_member_that_remains_from_an_earlier_level_is_reported() =>
         Assert.Matches("has no member Note", Assert.Throws<PropertyViolationException>(() => RunRemoval(clearsState: false)).Message);
+
+    [Fact]
+    public void Old_version_is_tested_from_each_of_its_levels_although_its_commands_need_the_highest()
+    {
+        var (old, next) = (new Ladder(maxLevel: 3), new Ladder(maxLevel: 4));
+
+        RollingUpgradeTest.Run(Define(old), Define(next));
+
+        Assert.Equal([1, 2, 3, 4], next.AppliedLevels);
+
+        static WorkloadDefinition<int, int, int> Define(Ladder version) => new(version, (random, _, _) => 1 + random.NextInt(3));
+    }
 
     [Fact]
     public void Result_that_neither_version_can_store_passes()
@@ -68,6 +81,24 @@ public sealed class RollingUpgradeTestTests
             ? new NewAccount.Reset()
             : new NewAccount.Deposit(random.NextInt(5) - 1, random.NextBool(0.2) ? "rent" : null)),
         seed);
+
+    /// <summary>Each command is the level that it needs.</summary>
+    private sealed class Ladder(int maxLevel) : JsonStateMachine<int, int, int>
+    {
+        public SortedSet<int> AppliedLevels { get; } = [];
+
+        public override int InitialState => 0;
+
+        public override int MaxFeatureLevel => maxLevel;
+
+        public override int GetFeatureLevel(int command) => command;
+
+        public override (int State, int Result) Apply(int total, int command, ApplyContext context)
+        {
+            AppliedLevels.Add(context.FeatureLevel);
+            return (total + command, total);
+        }
+    }
 
     private sealed class Shares : JsonStateMachine<int, int, double>
     {
