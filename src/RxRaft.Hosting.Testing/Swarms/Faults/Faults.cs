@@ -206,8 +206,8 @@ public static class Faults
         new("rollback", incident => incident.Run.Rollout.RollBack(incident, holdsLevel: true)) { IsProcedure = true };
 
     /// <summary>A <see cref="Rollback"/> without a held feature level, for a release that raises none.</summary>
-    public static Fault RollbackWithoutLimit { get; } =
-        new("rollback without a limit", incident => incident.Run.Rollout.RollBack(incident, holdsLevel: false)) { IsProcedure = true };
+    public static Fault RollbackWithoutHold { get; } =
+        new("rollback without a hold", incident => incident.Run.Rollout.RollBack(incident, holdsLevel: false)) { IsProcedure = true };
 
     /// <summary>The operator takes a backup, and restores it some seconds later. See <see cref="Swarm.DataLosses"/>.</summary>
     public static Fault Restore { get; } = new("restore", Disasters.Restore) { IsProcedure = true };
@@ -265,7 +265,7 @@ public static class Faults
         FlappingNetwork, AllDisksLow, AllDisksFull, FailedTransfer, DamagedLog, TargetedAtRaft, Hiccup,
     ];
 
-    /// <summary>All faults for hosts except <see cref="RollbackWithoutLimit"/>, which is a mistake with most releases.</summary>
+    /// <summary>All faults for hosts except <see cref="RollbackWithoutHold"/>, which is a mistake with most releases.</summary>
     public static IReadOnlyList<Fault> All { get; } =
     [
         .. Default, Burst, RevokedLease, Upgrade, Rollback, Restore, Recovery, Clone,

@@ -12,7 +12,7 @@ internal static class ReleaseFaults
         Release.ThrowingMigration => Deploy("a migration that throws", AlarmKind.UpgradeFailed),
         Release.CorrectedMigration => Deploy("a migration that needs corrected data", AlarmKind.UpgradeFailed),
         Release.NewLevelOfPart => Deploy("a new level of a part"),
-        Release.NewPart => [.. Deploy("a new part"), Faults.RollbackWithoutLimit],
+        Release.NewPart => [.. Deploy("a new part"), Faults.RollbackWithoutHold],
         Release.FirstStateMachine => Deploy("a first state machine"),
         Release.MainBesideParts => Deploy("a main state machine beside parts"),
         _ => throw new ArgumentOutOfRangeException(nameof(release)),
