@@ -65,7 +65,8 @@ internal sealed class OutboxCluster : VirtualCluster<Outbox<string>, PostCommand
                     Deliveries.Add(new(node, item, term, Now, provider.GetRequiredService<TimeProvider>(), token));
                     return deliver?.Invoke(Deliveries[^1]) ?? Task.CompletedTask;
                 },
-                () => DisposedCount++) { Injected = provider.GetRequiredService<WorkContext>() });
+                () => DisposedCount++)
+            { Injected = provider.GetRequiredService<WorkContext>() });
             if (getPriority is not null)
                 services.Configure<RaftOptions>(raft => raft.Protocol = raft.Protocol with { LeaderPriority = getPriority(node) });
             services.AddRaft(raft => configure?.Invoke(raft), new PostStateMachine())
