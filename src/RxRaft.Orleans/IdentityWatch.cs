@@ -22,7 +22,7 @@ internal static class IdentityWatch
     /// <param name="check">Gets the node's own identity, and then that of a peer with a quorum.</param>
     public static IDisposable Start(IObservable<RaftNode> started, RaftOptions options, Action<ClusterIdentity> check) => KeepSubscribed(
         started.SelectMany(node => Observable.Interval(Period)
-            .Select(_ => node.Status is { Leader.IsNone: true, ClusterIdentity.Value: not 0 } && options.Peers.Count > 1)
+            .Select(_ => node.Status is { Leader: null, ClusterIdentity.Value: not 0 } && options.Peers.Count > 1)
             .DistinctUntilChanged()
             .Select(asks => asks ? Observable.FromAsync(token => AskPeersAsync(node, options, check, token)) : Observable.Empty<bool>())
             .Select(question => question.RepeatWhen(ends => ends.Delay(Period)))

@@ -12,10 +12,6 @@ public sealed record NodeStatus
 {
     private static readonly IReadOnlyDictionary<NodeId, LogIndex> NoMatchIndexes = NodeMap.Empty<LogIndex>().ToValueDictionary();
 
-    // Not stored as options, whose equality would start LanguageExt's scan of all types.
-    private readonly NodeId? leader;
-    private readonly int? failureTolerance;
-
     /// <summary>The node's own id.</summary>
     public required NodeId Id { get; init; }
 
@@ -25,8 +21,8 @@ public sealed record NodeStatus
     /// <summary>The node's current term.</summary>
     public Term Term { get; init; }
 
-    /// <summary>The leader of that term; none while the node has received no message from it.</summary>
-    public Option<NodeId> Leader { get => leader.ToOption(); init => leader = value.ToNullable(); }
+    /// <summary>The leader of that term; null while the node has received no message from it.</summary>
+    public NodeId? Leader { get; init; }
 
     /// <summary>The voters and learners, possibly before they are committed (§4.1). Empty until the node has joined a cluster.</summary>
     public required ClusterConfiguration Membership { get; init; }
@@ -34,12 +30,12 @@ public sealed record NodeStatus
     /// <summary>Whether the node counts in quorums: <see cref="Membership"/> names it as a voter, with its present disk.</summary>
     public bool IsVoter { get; init; }
 
-    /// <summary>How many more voters may fail before the cluster stops working. None while the node has no leader.</summary>
+    /// <summary>How many more voters may fail before the cluster stops working. Null while the node has no leader.</summary>
     /// <remarks>
     /// Voters that are silent, wiped, behind, stalled, stopping or short of disk space count as failed, and so does this node if it cannot
     /// reach another voter or its log is damaged. A new failure shows after about the maximum election timeout.
     /// </remarks>
-    public Option<int> FailureTolerance { get => failureTolerance.ToOption(); init => failureTolerance = value.ToNullable(); }
+    public int? FailureTolerance { get; init; }
 
     /// <summary>Distinguishes clusters with the same name; <c>None</c> until the node has joined a cluster.</summary>
     public ClusterIdentity ClusterIdentity { get; init; }
@@ -76,7 +72,7 @@ public sealed record NodeStatus
         Id              = state.Self,
         Role            = GetRole(state),
         Term            = state.CurrentTerm,
-        Leader          = state.LeaderId,
+        Leader          = state.LeaderId.ToNullable(),
         Membership      = state.Configuration,
         IsVoter         = state.IsVoter,
         ClusterIdentity = state.Configuration.Metadata.Identity,
@@ -90,7 +86,7 @@ public sealed record NodeStatus
             ? leader.Followers.Select(follower => follower.MatchIndex).ToValueDictionary()
             : NoMatchIndexes,
         Alarms          = state.Alarms.ToValueList(),
-        FailureTolerance = Protocol.FailureTolerance.Of(state).Map(tolerance => tolerance.Current),
+        FailureTolerance = Protocol.FailureTolerance.Of(state).Map(tolerance => tolerance.Current).ToNullable(),
         SnapshotFeatureLevel = Math.Max(1, state.Snapshot.Configuration.Metadata.FeatureLevel),
     };
 

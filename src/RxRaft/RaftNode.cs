@@ -135,7 +135,7 @@ public class RaftNode : IAsyncDisposable
     /// <summary>The same steps for checks of the simulator: an observer that throws halts the node.</summary>
     internal IObservable<Transition> UnguardedTransitions => Runtime.Observers.Transitions;
 
-    /// <summary>The term in which this node holds the leader lease, or none: the current value and every change.</summary>
+    /// <summary>The term in which this node holds the leader lease, or null: the current value and every change.</summary>
     /// <remarks>
     /// §6.4.1. No two nodes hold the lease at the same time, as long as <see cref="ProtocolOptions.ClockDriftBound"/> holds. A term is
     /// checked again just before an observer gets it. A loss is never skipped, and waits neither for the thread pool nor for another
@@ -143,13 +143,12 @@ public class RaftNode : IAsyncDisposable
     /// <see cref="WhileLeader"/> for work that only one node may do. A node with <see cref="ProtocolOptions.LeaderPriority"/> 0 never
     /// holds the lease.
     /// </remarks>
-    public IObservable<Option<Term>> Lease => Runtime.Observers.ObserveLease(
-        (state, isHeld) => isHeld ? Some(state.CurrentTerm) : None, EqualityComparer<Option<Term>>.Create(OptionEquality.IsSameAs));
+    public IObservable<Term?> Lease => Runtime.Observers.ObserveLease<Term?>((state, isHeld) => isHeld ? state.CurrentTerm : null);
 
     /// <summary>The leader and term according to this node: the current value and every change.</summary>
     /// <remarks>The node names itself only while it holds its <see cref="Lease"/>, and a loss is delivered in the same way.</remarks>
     public IObservable<Leadership> Leadership => Runtime.Observers.ObserveLease((state, isHeld) =>
-        new Leadership(state.LeaderId.Filter(leader => isHeld || leader != state.Self), state.CurrentTerm));
+        new Leadership(state.LeaderId.Filter(leader => isHeld || leader != state.Self).ToNullable(), state.CurrentTerm));
 
     /// <summary>The node's role (§3.3): the current value and every change. A leader that is cut off keeps it for a moment.</summary>
     public IObservable<NodeRole> Role => Runtime.Observers.ObserveStanding(NodeStatus.GetRole);

@@ -19,6 +19,9 @@ public sealed class PublicApiTests
 
     private static IEnumerable<Type> OrdinaryTypes => PublicTypes.Where(type => type.Namespace != ProtocolNamespace);
 
+    private static IEnumerable<string> StableLines => Repository.Files("PublicAPI.*.txt", "src")
+        .SelectMany(file => file.Text.Split('\n')).Where(line => !line.Contains("[RXRAFT", StringComparison.Ordinal));
+
     [Fact]
     public void Every_public_type_of_the_protocol_namespace_is_experimental()
     {
@@ -36,15 +39,32 @@ public sealed class PublicApiTests
         from exposed in GetSignatureTypes(member).SelectMany(Expand).Where(IsExperimental).Take(1)
         select $"{type}.{member.Name} exposes {exposed.Name}: mark it [Experimental], or make it internal");
 
-    /// <remarks>Its collections have a <c>Select</c> of their own, which calls its function in another order than LINQ.</remarks>
+    /// <remarks>A project does not see that package unless it references it. Absence is <c>T?</c>.</remarks>
     [Fact]
-    public void Everyday_API_shows_nothing_of_LanguageExt_but_Option() => Findings.None(
-        from type in OrdinaryTypes
-        from member in GetVisibleMembers(type)
-        where !IsExperimental(member)
-        from exposed in GetSignatureTypes(member).SelectMany(Expand)
-        where exposed.Assembly == typeof(Option<>).Assembly && exposed.Name != typeof(Option<>).Name
-        select $"{type}.{member.Name} exposes {exposed.Name}: use a type of .NET");
+    public void Stable_API_shows_nothing_of_LanguageExt() => Findings.None(
+        from line in StableLines
+        where line.Contains("LanguageExt", StringComparison.Ordinal) && !line.Contains("TCommand", StringComparison.Ordinal)
+        select $"{line}: use a type of .NET");
+
+    /// <remarks>A new parameter would break each caller of the constructor, and each pattern with the record.</remarks>
+    [Fact]
+    public void Stable_records_that_may_grow_are_not_positional()
+    {
+        string[] complete =
+        [
+            "AlarmKind", "ClusterIdentity", "CrashPoint", "FeedPosition", "LeaseId", "LogIndex", "NodeId", "Term",
+            "MembershipChange.Add", "MembershipChange.AddLearner", "MembershipChange.Remove",
+        ];
+
+        // These are about to be replaced.
+        string[] pending = ["JobRun", "OwnedPartition", "PartTable", "OperationOutcome<TResult>.Returned", "WorkloadDefinition<TState>"];
+
+        Findings.None(
+            from line in StableLines
+            where line.Contains(".Deconstruct(", StringComparison.Ordinal) && !line.Contains("TCommand", StringComparison.Ordinal)
+            where !complete.Concat(pending).Any(name => line.Contains($".{name}.Deconstruct(", StringComparison.Ordinal))
+            select $"{line}: declare properties with init");
+    }
 
     /// <summary>These projects prove that ordinary use needs nothing of the protocol, because the compiler would report it.</summary>
     [Theory]

@@ -21,7 +21,7 @@ public sealed class DashboardTests(PublishedSite site) : PageTest(site)
         foreach (var id in addresses.Keys) await (apps[id] = CreateNode(id, addresses)).StartAsync();
         var node = apps[new(1)].Services.GetRequiredService<RaftNode<StringMap, KeyValueCommand, Option<string>>>();
         await node.ProposeAsync(new KeyValueCommand.Put("x", "1"));
-        var leader = node.Status.Leader.Single();
+        var leader = node.Status.Leader!.Value;
         await Page.GotoAsync(apps.First(app => app.Key != leader).Value.Urls.Single() + "/raft/dashboard");
         await Expect(Page.Locator("#headline")).ToContainTextAsync($"{leader} leads");
 

@@ -14,7 +14,7 @@ public sealed class ExpiryTests
             .WithServices((_, services) => services.AddRaft(_ => { }).AddLocks());
         using var cluster = new SimulatedCluster(options, new TestScheduler()).Start();
         cluster.RunFor(TimeSpan.FromSeconds(5));
-        var leader = cluster.Leader.Single();
+        var leader = cluster.Leader!.Value;
         var follower = cluster[cluster.Nodes.First(node => node != leader)].GetPart(LockStateMachine.Part);
 
         var open = new LeaseCommand.Open(new(Guid.Empty, 1), TimeSpan.FromSeconds(10), "test", SeenToken: 0);

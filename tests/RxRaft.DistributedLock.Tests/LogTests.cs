@@ -78,7 +78,7 @@ public sealed class LogTests : IDisposable
 
         cluster.PowerOff(client);
         cluster.RunFor(Seconds(5));
-        if (leaderDiesToo) cluster.PowerOff((NodeId)cluster.Leader);
+        if (leaderDiesToo) cluster.PowerOff(cluster.Leader!.Value);
         cluster.RunFor(2 * Expiry);
 
         Assert.EndsWith(": w1 (lock a, lock b, lock c, lock d, lock e and 2 more)", Assert.Single(Find("have died")));

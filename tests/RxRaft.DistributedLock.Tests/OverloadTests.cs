@@ -20,7 +20,7 @@ public sealed class OverloadTests : IDisposable
         cluster = new SimulatedCluster(options, new TestScheduler()).Start();
         client = cluster.AddClient("w1", services => services.AddRaftClient(_ => { }, new Counter()).AddLocks());
         cluster.RunFor(Seconds(3));
-        leader = (NodeId)cluster.Leader;
+        leader = cluster.Leader!.Value;
         follower = cluster.Nodes[0] == leader ? cluster.Nodes[1] : cluster.Nodes[0];
     }
 

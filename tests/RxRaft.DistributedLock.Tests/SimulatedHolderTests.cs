@@ -79,7 +79,7 @@ public sealed class SimulatedHolderTests
         RaftLockHandle Hold(string name) => cluster.Await(cluster.Invoke(
             cluster.AddClient(name, Register), own => own.GetRequiredService<RaftLockProvider>().CreateLock(name).AcquireAsync().AsTask()));
 
-        long GetLastIndex() => (long)cluster[cluster.Leader.Single()].Status.CommitIndex.Value;
+        long GetLastIndex() => (long)cluster[cluster.Leader!.Value].Status.CommitIndex.Value;
     }
 
     [Fact]
@@ -126,7 +126,7 @@ public sealed class SimulatedHolderTests
             cluster.PowerOff(holder);
             cluster.Restart(holder);
             var next = cluster.Await(cluster.Invoke(holder, AcquireAsync), 2 * Expiry);
-            var table = cluster[cluster.Leader.Single()].GetPart(LockStateMachine.Part).ReadStale().State;
+            var table = cluster[cluster.Leader!.Value].GetPart(LockStateMachine.Part).ReadStale().State;
             return [.. lines, $"{first.FencingToken} {next.FencingToken} {table.Requests.Keys.Single()}"];
         }
     }
@@ -162,7 +162,7 @@ public sealed class SimulatedHolderTests
         using var cluster = Start();
         var client = cluster.AddClient("w1", Register);
         var first = cluster.Await(cluster.Invoke(client, AcquireAsync));
-        var unhealthy = cluster.Nodes.First(node => node != (NodeId)cluster.Leader);
+        var unhealthy = cluster.Nodes.First(node => node != cluster.Leader!.Value);
         if (!waitsAlready) cluster.FreezeStateMachine(unhealthy, TimeSpan.FromHours(1));
         var attempt = cluster.Invoke(unhealthy, AcquireAsync);
         cluster.RunFor(Seconds(2));
@@ -190,7 +190,7 @@ public sealed class SimulatedHolderTests
         using var cluster = Start();
         var client = cluster.AddClient("w1", Register);
         cluster.RunFor(Seconds(3));
-        var unhealthy = cluster.Nodes.First(node => node != (NodeId)cluster.Leader);
+        var unhealthy = cluster.Nodes.First(node => node != cluster.Leader!.Value);
         cluster.Await(
             cluster.Invoke(unhealthy, own => own.GetRequiredService<RaftLockProvider>().CreateLock("other").AcquireAsync().AsTask()));
         cluster.FreezeStateMachine(unhealthy, TimeSpan.FromHours(1));
@@ -210,7 +210,7 @@ public sealed class SimulatedHolderTests
     {
         using var cluster = Start();
         cluster.RunFor(Seconds(5));
-        var leader = cluster.Leader.Single();
+        var leader = cluster.Leader!.Value;
         var lost = cluster.Await(cluster.Invoke(leader, AcquireAsync)).HandleLostToken;
         cluster.RunFor(Seconds(3));
 

@@ -23,7 +23,7 @@ public sealed class StateMachineTests
         var machine = new CountedTime();
         var workload = new WorkloadDefinition<LockTable, LockCommand, LockResult>(machine, Generate) { Model = new GuidedModel(machine) };
 
-        Assert.Equal(None, new WorkloadSwarm<LockTable, LockCommand, LockResult>(workload).Run((ulong)seed).Failure);
+        Assert.Null(new WorkloadSwarm<LockTable, LockCommand, LockResult>(workload).Run((ulong)seed).Failure);
     }
 
     [Fact]

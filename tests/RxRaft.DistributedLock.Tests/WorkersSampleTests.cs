@@ -144,7 +144,7 @@ public sealed class WorkersSampleTests : IDisposable
     public void Stop_of_the_leader_moves_nothing()
     {
         var before = Queues;
-        cluster.Stop(cluster.Leaders[0]);
+        cluster.Stop(cluster.NodesInLeaderRole[0]);
         cluster.RunFor(10 * Second);
 
         Assert.Equal(before.Select(row => row.Worker), Queues.Select(row => row.Worker));

@@ -190,8 +190,7 @@ public sealed class ComposingExamples : ReactiveTest, IDisposable
         // begin-snippet: readme-test-it
         var options = SimulatedClusterOptions.Create(nodes: 3, seed: 42).WithStateMachine(new Ledger());
         using var cluster = new SimulatedCluster(options, new TestScheduler()).Start();
-        cluster.RunFor(TimeSpan.FromSeconds(5));
-        var leader = cluster.Leader.Single();
+        var leader = cluster.AwaitLeader();
         var ledger = cluster.GetNode<Accounts>(cluster.Nodes.First(node => node != leader));
 
         var transfer = ledger.ProposeAsync(new Transfer("ada", "bob", 30));

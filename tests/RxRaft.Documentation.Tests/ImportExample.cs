@@ -43,10 +43,10 @@ public sealed class ImportExample
         using var cluster = new SimulatedCluster(options, new TestScheduler()).Start();
         cluster.RunFor(TimeSpan.FromSeconds(7));
 
-        cluster.PowerOff(cluster.Leaders[0]);
+        cluster.PowerOff(cluster.AwaitLeader());
         cluster.RunFor(TimeSpan.FromSeconds(40));
 
-        var stock = cluster.GetNode<Stock>(cluster.Leaders[0]).ReadStale().State;
+        var stock = cluster.GetNode<Stock>(cluster.AwaitLeader()).ReadStale().State;
         Assert.Equal([55, 55, 55, 55], stock.Quantities.Values);
     }
 }

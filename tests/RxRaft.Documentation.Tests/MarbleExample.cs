@@ -19,7 +19,7 @@ public sealed class MarbleExample
         scheduler.ScheduleAbsolute(3 * Second, cluster.Dispose);
 
         var leaders = scheduler.Start(
-            () => cluster.Leadership.Sample(TimeSpan.FromSeconds(0.4), scheduler).Select(leadership => $"{leadership}"),
+            () => cluster.LeaderChanges.Sample(TimeSpan.FromSeconds(0.4), scheduler).Select(leadership => $"{leadership}"),
             created: 0, subscribed: Second / 10, disposed: 2 * Second);
 
         leaders.Messages.AssertEqual(ReactiveTest.OnNext(Second / 2, "S1 leads T1"), ReactiveTest.OnNext(Second * 13 / 10, "S3 leads T2"));

@@ -31,7 +31,7 @@ public sealed class ObservableExamples
         await using var node = StartNode(scheduler: null);
 
         // begin-snippet: observables-example
-        var leadership = await node.Leadership.FirstAsync(current => current.Leader.IsSome);
+        var leadership = await node.Leadership.FirstAsync(current => current.Leader is not null);
         Console.WriteLine(leadership);          // for example "S1 leads T1798200000000"
         // end-snippet
 

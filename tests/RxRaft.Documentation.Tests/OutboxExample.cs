@@ -34,7 +34,7 @@ public sealed class OutboxExample
         });
         using var cluster = new SimulatedCluster(options, new TestScheduler()).Start();
         cluster.RunFor(TimeSpan.FromSeconds(5));
-        var node = cluster.GetNode<Members>(cluster.Leaders[0]);
+        var node = cluster.GetNode<Members>(cluster.AwaitLeader());
         _ = node.ProposeAsync(new SignUp("ada@example.org"));
         cluster.RunFor(TimeSpan.FromSeconds(1));
 

@@ -46,7 +46,7 @@ public sealed class PartExamples
 
         // begin-snippet: settings-invalid-values
         var rejection = await settings.ChangeAndWaitAsync(new SettingsChange().Set("Limits:MaxItems", "30"));
-        if (rejection.Case is SettingsRejection { IsCausedByChange: true } caused) await settings.UndoAsync(caused.Revision);
+        if (rejection is { IsCausedByChange: true } caused) await settings.UndoAsync(caused.Revision);
         // end-snippet
 
         Assert.True(isApplied);

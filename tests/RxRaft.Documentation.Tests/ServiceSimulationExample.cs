@@ -22,7 +22,7 @@ public sealed class ServiceSimulationExample
         using var cluster = new SimulatedCluster(options, new TestScheduler()).Start();
 
         cluster.RunFor(TimeSpan.FromSeconds(25));
-        var leader = cluster.Leader.Single();
+        var leader = cluster.AwaitLeader();
         cluster.KillProcess(leader);                                            // its services die with it
         cluster.RunFor(TimeSpan.FromSeconds(5));
         cluster.Restart(leader);                                                // with new services, on the same disk

@@ -12,10 +12,10 @@ public sealed class SimulationExample
         var scheduler = new TestScheduler();
         using var cluster = new SimulatedCluster(SimulatedClusterOptions.Create(nodes: 3, seed: 42), scheduler).Start();
         var seen = new List<string>();
-        cluster.Leadership.Subscribe(leadership => seen.Add($"{leadership}"));
+        cluster.LeaderChanges.Subscribe(leadership => seen.Add($"{leadership}"));
 
         scheduler.AdvanceBy(TimeSpan.FromSeconds(1).Ticks);
-        cluster.PowerOff(cluster.Leader.Single());
+        cluster.PowerOff(cluster.AwaitLeader());
         scheduler.AdvanceBy(TimeSpan.FromSeconds(1).Ticks);
         Assert.Equal(["no leader in T0", "S1 leads T1", "no leader in T1", "S3 leads T2"], seen);
         // end-snippet

@@ -13,12 +13,11 @@ public sealed class SimulationExamples
         using var cluster = new SimulatedCluster(SimulatedClusterOptions.Create(nodes: 5, seed: 42), new TestScheduler());
         Transcript.Describe(cluster).Subscribe(Console.WriteLine);              // what each node did, and why
         cluster.Start();
-        cluster.RunUntil(view => view.Leader.IsSome, TimeSpan.FromSeconds(2));
-        var oldLeader = cluster.Leader.Single();
+        var oldLeader = cluster.AwaitLeader();
 
         cluster.Network.IsolateNode(oldLeader);
         cluster.RunFor(TimeSpan.FromSeconds(1));
-        var newLeader = Assert.Single(cluster.Leaders);
+        var newLeader = Assert.Single(cluster.NodesInLeaderRole);
         Assert.NotEqual(oldLeader, newLeader);
 
         cluster.Network.ReconnectNode(oldLeader);
@@ -32,8 +31,7 @@ public sealed class SimulationExamples
         var options = SimulatedClusterOptions.Create(nodes: 3, seed: 7).WithStateMachine(new Bank());
         using var cluster = new SimulatedCluster(options, new TestScheduler());
         cluster.Start();
-        cluster.RunUntil(view => view.Leader.IsSome, TimeSpan.FromSeconds(2));
-        var leader   = cluster.Leader.Single();
+        var leader   = cluster.AwaitLeader();
         var follower = cluster.RunningNodes.First(node => node != leader);
 
         var balance = cluster.GetNode<ImmutableDictionary<string, long>, Deposit, long>(follower)

@@ -22,6 +22,6 @@ public sealed class TimerExample
         Assert.Empty(GetLeader().ReadStale().State.BySeat);
 
         RaftNode<Holds> GetLeader() =>
-            cluster.GetNode<Holds>(cluster.Leaders[0]);
+            cluster.GetNode<Holds>(cluster.AwaitLeader());
     }
 }

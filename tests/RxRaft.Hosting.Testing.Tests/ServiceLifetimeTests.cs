@@ -27,16 +27,16 @@ public sealed class ServiceLifetimeTests
             using var timer = new PeriodicTimer(Second / 20, service.Time);
             while (await timer.WaitForNextTickAsync(CancellationToken.None)) _ = ProposeAsync(service);
         }).Run(3);
-        var leader = test.Cluster.Leader.Single();
+        var leader = test.Cluster.Leader!.Value;
         test.Notes.Clear();
 
         test.Cluster.Stop(leader);
         test.Advance(new RaftOptions().LeadershipTransferTimeout.TotalSeconds - 0.1);
-        Assert.Equal(leader, test.Cluster.Leader.Single());
+        Assert.Equal(leader, test.Cluster.Leader!.Value);
         Assert.InRange(test.Notes.Count, 95, 100);
 
         test.Advance(0.3);
-        Assert.NotEqual(leader, test.Cluster.Leader.Single());
+        Assert.NotEqual(leader, test.Cluster.Leader!.Value);
 
         static async Task ProposeAsync(ServiceContext service)
         {
@@ -52,11 +52,11 @@ public sealed class ServiceLifetimeTests
         {
             for (; ; await service.Sleep(1)) service.Note($"{await service.Node.ProposeAsync(1, service.Stop)}");
         });
-        var first = test.Run(5).Cluster.Leader.Single();
+        var first = test.Run(5).Cluster.Leader!.Value;
         var countBefore = test.Notes.Count;
 
         test.Cluster.KillProcess(first);
-        var second = test.Advance(5).Cluster.Leader.Single();
+        var second = test.Advance(5).Cluster.Leader!.Value;
 
         Assert.Equal([first], test.Notes.Take(countBefore).Select(note => note.Node).Distinct());
         Assert.Equal([second], test.Notes.Skip(countBefore).Select(note => note.Node).Distinct());
@@ -154,19 +154,19 @@ public sealed class ServiceLifetimeTests
     {
         using var test = new ServiceCluster(
             service => RunUntilStopped(service, "background"), service => RunUntilStopped(service, "leader"));
-        var leader = test.Run(5).Cluster.Leader.Single();
+        var leader = test.Run(5).Cluster.Leader!.Value;
 
         test.Cluster.Stop(leader);
         test.Advance(0.5);
 
         Assert.False(test.Cluster.IsRunning(leader));
-        Assert.Equal([$"leader stops under {leader}", $"background stops under {test.Cluster.Leader.Single()}"], test.Texts);
+        Assert.Equal([$"leader stops under {leader}", $"background stops under {test.Cluster.Leader!.Value}"], test.Texts);
         Assert.Single(test.Lines, line => line.EndsWith($"{leader}  stopped", StringComparison.Ordinal));
 
         static async Task RunUntilStopped(ServiceContext service, string name)
         {
             await service.Sleep(1000).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            service.Note($"{name} stops under {service.Test.Cluster.Leader.Single()}");
+            service.Note($"{name} stops under {service.Test.Cluster.Leader!.Value}");
         }
     }
 
@@ -221,7 +221,7 @@ public sealed class ServiceLifetimeTests
         using var test = new ServiceCluster(nodes: 1, register: services => services.AddHostedService<SlowStart>());
 
         test.Run(0.5).Cluster.KillProcess(S1);
-        Assert.True(test.Advance(5).Cluster.Leader.IsNone);
+        Assert.Null(test.Advance(5).Cluster.Leader);
         Assert.Equal(S1, test.Run(5).Cluster.Leader);
     }
 
@@ -301,7 +301,7 @@ public sealed class ServiceLifetimeTests
                 "Tls:CertificatePath=/missing", "Journal:Directory=/dev/null/journal", "MinElectionTimeout=00:00:07"]).Build();
         using var cluster = CreateCluster(services => services.AddRaft(section)).Start();
 
-        cluster.RunUntil(view => view.Leader.IsSome, 30 * Second);
+        cluster.RunUntil(view => view.Leader is not null, 30 * Second);
         Assert.Equal(7 * Second, cluster.GetState(S2).Options.MinElectionTimeout);
     }
 
@@ -326,7 +326,7 @@ public sealed class ServiceLifetimeTests
     {
         using var test = new ServiceCluster(register: services => services.AddHealthChecks().AddRaftReadiness());
         var cluster = test.Run(5).Cluster;
-        var follower = cluster.Nodes.First(node => node != cluster.Leader.Single());
+        var follower = cluster.Nodes.First(node => node != cluster.Leader!.Value);
         var operations = cluster.Invoke(follower, services => services.GetRequiredService<RaftOperations>());
 
         cluster.Await(cluster.Invoke(follower, _ => operations.TransferLeadershipAsync(follower)));

@@ -35,7 +35,7 @@ public sealed class DefaultLimitTests : IDisposable
         cluster.RunFor(5 * Second);
     }
 
-    private RaftNode<int, int, int> Leader => cluster.GetNode<int, int, int>((NodeId)cluster.Leader);
+    private RaftNode<int, int, int> Leader => cluster.GetNode<int, int, int>(cluster.Leader!.Value);
 
     public void Dispose() => cluster.Dispose();
 

@@ -25,7 +25,7 @@ public sealed class StateMachineTests
 
         var failure = new WorkloadSwarm<OrleansState, OrleansCommand, Answer<bool>>(workload).Run(seed).Failure;
 
-        Assert.True(failure.IsNone, $"seed {seed}: {failure}");
+        Assert.True(failure is null, $"seed {seed}: {failure}");
     }
 
     [Fact]
@@ -34,8 +34,8 @@ public sealed class StateMachineTests
         var options = SimulatedClusterOptions.Create(nodes: 3, seed: 7).WithStateMachine(new OrleansStateMachine());
         using var cluster = new SimulatedCluster(options, new HistoricalScheduler());
         cluster.Start();
-        cluster.RunUntil(view => view.Leader.IsSome, TimeSpan.FromSeconds(2));
-        var leader = cluster.Leader.Single();
+        cluster.RunUntil(view => view.Leader is not null, TimeSpan.FromSeconds(2));
+        var leader = cluster.Leader!.Value;
 
         var inserts = cluster.RunningNodes.Where(node => node != leader).Select(node => cluster
             .GetNode<OrleansState, OrleansCommand, Answer<bool>>(node)

@@ -27,7 +27,7 @@ public sealed class ShopTests : IDisposable
         cluster.RunFor(5 * Second);
     }
 
-    private NodeId Leader => cluster.Leaders[0];
+    private NodeId Leader => cluster.AwaitLeader();
 
     private Status Status => GetNode(Leader).ReadStale().State.Orders[Id].Status;
 
@@ -74,7 +74,7 @@ public sealed class ShopTests : IDisposable
         foreach (var node in cluster.Nodes) cluster.KillProcess(node);
         cluster.RunFor(TimeSpan.FromHours(1));
         foreach (var node in cluster.Nodes) cluster.Restart(node);
-        cluster.TryRunUntil(_ => cluster.Leaders.Count > 0, 10 * Second);
+        cluster.TryRunUntil(_ => cluster.NodesInLeaderRole.Count > 0, 10 * Second);
 
         Propose(new Pay(Id));
 

@@ -167,9 +167,9 @@ public class HostCluster : IAsyncDisposable
     {
         var running = Nodes.Except(stopped).ToList();
         var agreed = await running.Select(id => GetService<IObservable<Leadership>>(id)).CombineLatest()
-            .Where(all => all.Distinct().Count() == 1 && all[0].Leader.Exists(running.Contains))
+            .Where(all => all.Distinct().Count() == 1 && all[0].Leader is { } leader && running.Contains(leader))
             .FirstAsync().Timeout(MaxWait).ToTask(ContinuationScheduler);
-        return agreed[0].Leader.Single();
+        return agreed[0].Leader!.Value;
     }
 
     /// <summary>Waits for a step of a node after which its state meets a condition.</summary>

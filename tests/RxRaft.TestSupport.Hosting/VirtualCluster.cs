@@ -38,7 +38,7 @@ public class VirtualCluster : IDisposable
     /// <summary>The transcript of hosted nodes.</summary>
     public List<string> Lines { get; } = [];
 
-    public NodeId Leader => (NodeId)Cluster.Leader;
+    public NodeId Leader => Cluster.Leader!.Value;
 
     public NodeId Follower => Followers.First();
 
@@ -127,7 +127,7 @@ public class VirtualCluster : IDisposable
 
     /// <summary>Advances time until all running nodes follow the same leader.</summary>
     public void AwaitLeader() => RunUntil(
-        () => Cluster.Leader.Exists(leader => Cluster.RunningNodes.All(node => Cluster.GetState(node).LeaderId == leader)),
+        () => Cluster.Leader is { } leader && Cluster.RunningNodes.All(node => Cluster.GetState(node).LeaderId == leader),
         "a common leader", seconds: 10);
 
     public void Await(Task task, double? seconds = null) => Cluster.Await(task, TimeSpan.FromSeconds(seconds ?? MaxWaitSeconds));

@@ -118,7 +118,7 @@ public sealed class ElectionMarbleTests : ReactiveTest, IDisposable
         At(1500, () => cluster.PowerOff(S1));
         At(1600, cluster.Dispose);
 
-        var leadership = scheduler.Start(() => cluster.Leadership, created: 0, subscribed: Ticks(1000), disposed: Ticks(2000));
+        var leadership = scheduler.Start(() => cluster.LeaderChanges, created: 0, subscribed: Ticks(1000), disposed: Ticks(2000));
 
         leadership.Messages.AssertEqual(
             Leads(1000, S1, term: 1),
@@ -132,7 +132,7 @@ public sealed class ElectionMarbleTests : ReactiveTest, IDisposable
         OnNext(Ticks(at), new Leadership(leader, new(term)));
 
     private static Recorded<Notification<Leadership>> NoLeader(int at, ulong term) =>
-        OnNext(Ticks(at), new Leadership(None, new(term)));
+        OnNext(Ticks(at), new Leadership(null, new(term)));
 
     private void At(int milliseconds, Action action) => cluster.Schedule(TimeSpan.FromMilliseconds(milliseconds), action);
 
@@ -140,7 +140,7 @@ public sealed class ElectionMarbleTests : ReactiveTest, IDisposable
     private IList<Recorded<Notification<Leadership>>> Run()
     {
         var observer = scheduler.CreateObserver<Leadership>();
-        cluster.Leadership.Sample(TimeSpan.FromMilliseconds(10), scheduler).Subscribe(observer);
+        cluster.LeaderChanges.Sample(TimeSpan.FromMilliseconds(10), scheduler).Subscribe(observer);
         cluster.Start();
         scheduler.AdvanceTo(Ticks(3000));
         return observer.Messages;

@@ -56,7 +56,7 @@ public sealed class NodeStatusTests
         cluster.Advance(0.06);
 
         var status = follower.Status;
-        Assert.Equal((NodeRole.Follower, Some(cluster.Leader)), (status.Role, status.Leader));
+        Assert.Equal((NodeRole.Follower, cluster.Leader), (status.Role, status.Leader));
         Assert.Equal(status.LastIndex, status.DurableIndex.Next);
         Assert.Empty(status.MatchIndexes);
     }

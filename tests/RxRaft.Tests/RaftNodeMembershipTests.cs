@@ -166,7 +166,7 @@ public sealed class RaftNodeMembershipTests
 
         Assert.Equal(Done, cluster.Await(removed.Operators.TryRemoveMember(removed.Id)));
 
-        cluster.RunUntil(() => cluster.Cluster.Leaders.Any(node => node != removed.Id), "another node is leader");
+        cluster.RunUntil(() => cluster.Cluster.NodesInLeaderRole.Any(node => node != removed.Id), "another node is leader");
         Assert.IsNotType<Role.Leader>(removed.State.Role);
         var newLeader = cluster.RunningNodes.First(node => node != removed && node.State.Role is Role.Leader);
         Assert.Equal(2, cluster.Await(newLeader.ProposeAsync("b")));

@@ -26,7 +26,7 @@ public sealed class RaftNodeTests
         })).Strict();
 
         var agreed = await Observable.CombineLatest(nodes.Map(node => node.Leadership))
-            .FirstAsync(views => views.All(view => view.Leader.IsSome) && views.Distinct().Count() == 1)
+            .FirstAsync(views => views.All(view => view.Leader is not null) && views.Distinct().Count() == 1)
             .Timeout(TimeSpan.FromSeconds(60));
         foreach (var node in nodes) await node.DisposeAsync();
 
@@ -46,7 +46,7 @@ public sealed class RaftNodeTests
         var late = new List<Leadership>();
         using var lateSubscription = harness.Node.Leadership.Subscribe(late.Add);
 
-        Assert.Equal([new Leadership(None, new Term(0)), new Leadership(new NodeId(2), new Term(1))], early);
+        Assert.Equal([new Leadership(null, new Term(0)), new Leadership(new NodeId(2), new Term(1))], early);
         Assert.Equal([new Leadership(new NodeId(2), new Term(1))], late);
     }
 
@@ -84,7 +84,7 @@ public sealed class RaftNodeTests
 
         Assert.Equal(2, harness.Node.RejectedMessageCount);
         Assert.Empty(harness.RecordedEffects);
-        Assert.Equal(new Leadership(None, new Term(0)), GetLatest(harness.Node.Leadership));
+        Assert.Equal(new Leadership(null, new Term(0)), GetLatest(harness.Node.Leadership));
     }
 
     [Fact]

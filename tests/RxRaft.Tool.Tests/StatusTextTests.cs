@@ -9,7 +9,10 @@ public sealed class StatusTextTests
     {
         MemberStatus[] members = [CreateMember(1, snapshotLevel: 2), CreateMember(2, snapshotLevel: 1)];
 
-        var lines = StatusText.Format(new("flags", Leader: 1, Term: 1, FeatureLevel: 2, LibraryLevel: 1, members[0].Node!, members));
+        var lines = StatusText.Format(new()
+        {
+            Cluster = "flags", Leader = 1, Term = 1, FeatureLevel = 2, LibraryLevel = 1, Node = members[0].Node!, Members = members,
+        });
 
         Assert.Equal(["S2 has no snapshot at feature level 2 yet: do not raise MinFeatureLevel."], lines.Skip(4));
     }
@@ -20,31 +23,38 @@ public sealed class StatusTextTests
         var own = CreateMember(1, snapshotLevel: 1);
         MemberStatus[] members = [own, own with { Id = 2, Node = null, IsSlow = true }, own with { Id = 3, Node = null }];
 
-        var text = string.Join('\n', StatusText.Format(new("flags", Leader: null, 1, 1, 1, own.Node!, members)));
+        var text = string.Join('\n', StatusText.Format(new()
+        {
+            Cluster = "flags", Leader = null, Term = 1, FeatureLevel = 1, LibraryLevel = 1, Node = own.Node!, Members = members,
+        }));
 
         Assert.Matches("S2 +- +slow .*\nS3 +- +unreachable .*\nS2: runs, but is too slow.*\nS3: does not answer S1$", text);
     }
 
-    private static MemberStatus CreateMember(ulong id, int snapshotLevel) => new(id, null, IsVoter: true, 0, 0, new()
+    private static MemberStatus CreateMember(ulong id, int snapshotLevel) => new()
     {
-        Id = id,
-        Role = "follower",
-        CanVote = true,
-        ClusterIdentity = new(1),
-        DiskId = "",
-        LastTerm = 1,
-        LastIndex = 1,
-        CommitIndex = 1,
-        AppliedIndex = 1,
-        LogEntries = 0,
-        LogBytes = 0,
-        SnapshotIndex = 1,
-        SnapshotBytes = 1,
-        SnapshotFeatureLevel = snapshotLevel,
-        DiskLatencySeconds = 0,
-        MaxFeatureLevel = 2,
-        Version = "",
-        ApplicationVersion = "",
-        Alarms = [],
-    });
+        Id = id, IsVoter = true, Lag = 0, LastContactSeconds = 0,
+        Node = new()
+        {
+            Id = id,
+            Role = "follower",
+            CanVote = true,
+            ClusterIdentity = new(1),
+            DiskId = "",
+            LastTerm = 1,
+            LastIndex = 1,
+            CommitIndex = 1,
+            AppliedIndex = 1,
+            LogEntries = 0,
+            LogBytes = 0,
+            SnapshotIndex = 1,
+            SnapshotBytes = 1,
+            SnapshotFeatureLevel = snapshotLevel,
+            DiskLatencySeconds = 0,
+            MaxFeatureLevel = 2,
+            Version = "",
+            ApplicationVersion = "",
+            Alarms = [],
+        },
+    };
 }

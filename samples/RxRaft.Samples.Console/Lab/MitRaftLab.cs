@@ -105,7 +105,7 @@ internal sealed class MitRaftLab
         cluster.Network.IsolateNode(third);
         cluster.Network.IsolateNode(other);
         cluster.RunFor(QuietPeriod);
-        Require(cluster.Leaders.Count == 0, $"{string.Join(' ', cluster.Leaders)} leads without a quorum");
+        Require(cluster.NodesInLeaderRole.Count == 0, $"{string.Join(' ', cluster.NodesInLeaderRole)} leads without a quorum");
 
         var connected = cluster.Nodes.Find(node => node != third && node != other).IfNone(other);
         cluster.Network.ReconnectNode(other);

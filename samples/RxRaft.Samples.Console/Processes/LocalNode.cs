@@ -58,7 +58,7 @@ internal sealed class LocalNode : IAsyncDisposable
         firstEvents = NodeEvents.Started(
             TimeSpan.Zero, Self, transport.LocalEndPoint, options.Data, storage.RecoveryReport, latestStep.State);
 
-        subscriptions.Add(node.Leadership.SkipWhile(leadership => leadership.Leader.IsNone)
+        subscriptions.Add(node.Leadership.SkipWhile(leadership => leadership.Leader is null)
             .Subscribe(leadership => events.OnNext(NodeEvents.LeaderChanged(stopwatch.Elapsed, Self, leadership)), _ => { }));
     }
 

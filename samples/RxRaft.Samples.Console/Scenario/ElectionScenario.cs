@@ -22,7 +22,7 @@ internal static class ElectionScenario
             DescribeExpectation: context =>
                 $"the other four nodes follow a new leader, and {context.FirstLeader} has stepped down",
             IsFulfilled: context => context.HaveCommonLeader(context.NodesExcept(context.FirstLeader))
-                && !context.Cluster.Leaders.Contains(context.FirstLeader),
+                && !context.Cluster.NodesInLeaderRole.Contains(context.FirstLeader),
             Duration: Long),
 
         new ScenarioStep(
@@ -50,7 +50,7 @@ internal static class ElectionScenario
             },
             DescribeExpectation: context => $"there is no leader, and the term is still {context.SecondTerm}: "
                 + "without a quorum, no node can win a pre-vote",
-            IsFulfilled: context => context.Cluster.Leaders.Count == 0 && context.Cluster.RunningNodes.ForAll(
+            IsFulfilled: context => context.Cluster.NodesInLeaderRole.Count == 0 && context.Cluster.RunningNodes.ForAll(
                 node => context.Cluster.GetState(node).CurrentTerm == context.SecondTerm),
             Duration: Long),
 

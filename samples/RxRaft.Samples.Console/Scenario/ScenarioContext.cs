@@ -18,7 +18,7 @@ internal sealed class ScenarioContext(SimulatedCluster cluster)
     public Seq<NodeId> IsolatedNodes { get; set; } = [];
 
     /// <summary>The leader of the latest term.</summary>
-    public NodeId Leader => Cluster.Leader.IfNone(() => throw new InvalidOperationException("The cluster has no leader"));
+    public NodeId Leader => Cluster.Leader ?? throw new InvalidOperationException("The cluster has no leader");
 
     /// <summary>Whether one of these nodes is leader, and all of them follow it in its term.</summary>
     public bool HaveCommonLeader(Seq<NodeId> nodes) => Cluster.Leader.Exists(leader =>

@@ -104,7 +104,7 @@ internal static class ScenarioProgram
 
     private static bool IsFulfilled(ScenarioStep step, ScenarioContext context)
     {
-        context.Cluster.Violation.IfSome(violation => throw violation);
+        if (context.Cluster.Violation is { } violation) throw violation;
         return step.IsFulfilled(context);
     }
 

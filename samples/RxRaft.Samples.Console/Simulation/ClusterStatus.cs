@@ -13,5 +13,5 @@ internal sealed record ClusterStatus(
         toSeq(cluster.Nodes).Map(node => SimulatedNodeStatus.Create(cluster, node, history)).Strict(),
         history.Events,
         cluster.Network.Traffic,
-        cluster.Violation.Map(violation => violation.Message));
+        Optional(cluster.Violation?.Message));
 }

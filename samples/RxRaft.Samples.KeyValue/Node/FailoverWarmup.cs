@@ -26,7 +26,7 @@ internal sealed class FailoverWarmup(StoreNode node) : BackgroundService
     {
         try
         {
-            await node.Raft.Leadership.FirstAsync(leadership => leadership.Leader.IsSome).ToTask(stoppingToken).ConfigureAwait(false);
+            await node.Raft.Leadership.FirstAsync(leadership => leadership.Leader is not null).ToTask(stoppingToken).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is not OperationCanceledException)
         {

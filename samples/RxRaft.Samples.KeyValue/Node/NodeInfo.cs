@@ -53,7 +53,7 @@ internal static class NodeInfo
 
     private static Seq<(string, object)> GetRaftFields(StoreNode node, NodeStatus status, HealthReportEntry health)
     {
-        var leader = status.Leader;
+        var leader = status.Leader.ToOption();
         return Seq<(string, object)>(
                 ("raft_node", status.Id.Value), ("raft_role", GetRoleName(status)), ("raft_term", status.Term.Value),
                 ("raft_leader", leader.Match(id => $"{id.Value}", () => "")),

@@ -113,10 +113,10 @@ internal static class StoreRequests
     /// <returns>False if no leader was found in time or the node has stopped.</returns>
     private static async ValueTask<bool> WaitForLeaderAsync(StoreNode node, CancellationToken cancellationToken)
     {
-        if (node.Raft.Status.Leader.IsSome) return true;
+        if (node.Raft.Status.Leader is not null) return true;
         try
         {
-            await node.Raft.Leadership.FirstAsync(leadership => leadership.Leader.IsSome).ToTask(cancellationToken)
+            await node.Raft.Leadership.FirstAsync(leadership => leadership.Leader is not null).ToTask(cancellationToken)
                 .ConfigureAwait(false);
             return true;
         }

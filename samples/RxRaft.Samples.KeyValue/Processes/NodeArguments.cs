@@ -122,7 +122,7 @@ internal static class NodeArguments
     private static Either<string, NodeId> ReadNodeId(Cli.ParseResult input, string hostName) =>
         !input.Has(IdFromHostName) ? input.Require(Id)
         : input.Has(Id) ? $"--id {input.GetValue(Id).Value} and --id-from-host-name exclude each other: use one of them"
-        : RaftOptions.GetIdFromHostName(hostName).Case is NodeId id ? id
+        : RaftOptions.GetIdFromHostName(hostName) is { } id ? id
         : $"--id-from-host-name: the host name '{hostName}' does not end in a hyphen and a number";
 
     /// <summary>Returns where this node listens: the value of an option, or else the node's own address in a list.</summary>

@@ -9,7 +9,7 @@ internal static class GoldenCondition
     /// <exception cref="GoldenException">There is no such condition.</exception>
     public static Func<bool> Parse(GoldenCommand command, SimulatedCluster cluster) => command.ReadAllArguments().ToArray() switch
     {
-        ["a", "node", "is", "leader"] => () => cluster.Leader.IsSome,
+        ["a", "node", "is", "leader"] => () => cluster.Leader is not null,
         [var name, "is", "leader"] when command.ParseNode(name) is var node => () => cluster.GetState(node).Role is Role.Leader,
         [var name, "follows", var leaderName] when (command.ParseNode(name), command.ParseNode(leaderName)) is var (node, leader) =>
             () => cluster.GetState(node).LeaderId.Is(leader),

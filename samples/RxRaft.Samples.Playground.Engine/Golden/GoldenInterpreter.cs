@@ -176,7 +176,7 @@ internal sealed class GoldenInterpreter(
     {
         var end = Scheduler.Clock + duration.Ticks;
         while (Scheduler.RunNext(end)) { }
-        Cluster.Violation.IfSome(violation => throw violation);
+        if (Cluster.Violation is { } violation) throw violation;
     }
 
     private Action Put(SimulatedCluster cluster, NodeId node, string key, string value) => () => ReportResult(

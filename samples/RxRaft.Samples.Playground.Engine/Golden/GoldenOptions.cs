@@ -16,7 +16,7 @@ internal static class GoldenOptions
         {
             NewMembers = [.. command.ReadOption("new-members", command.ParseNodes, [])],
             Network = NetworkFaults.None with { MinLatency = networkLatency, MaxLatency = networkLatency },
-            Storage = new StorageFaults(storageLatency, storageLatency),
+            Storage = new StorageFaults { MinLatency = storageLatency, MaxLatency = storageLatency },
             MaxClockDrift = 0,
             Protocol = ReadSettings(command),
         };

@@ -33,14 +33,14 @@ internal sealed class MomentBuilder(Func<SimulatedCluster> getCluster)
             case SimulationEvent.Lost(_, var from, var to, var message, _):
                 RemoveMessage(from, to, message);
                 break;
-            case SimulationEvent.Crashed(_, var node):
+            case SimulationEvent.Crashed { Node: var node }:
                 SetStatus(node, ProcessStatus.Down);
                 break;
-            case SimulationEvent.Halted(_, var node, var cause):
+            case SimulationEvent.Halted { Node: var node, Cause: var cause }:
                 SetStatus(node, ProcessStatus.Down);
                 AddText(node, $"Halted: {cause.Message}");
                 break;
-            case SimulationEvent.Paused(_, var node, var duration):
+            case SimulationEvent.Paused { Node: var node, Duration: var duration }:
                 SetStatus(node, duration > TimeSpan.Zero ? ProcessStatus.Paused : ProcessStatus.Running);
                 break;
             case SimulationEvent.LinksChanged:

@@ -53,7 +53,7 @@ public sealed class Simulation : ITimeline
 
     /// <summary>Why the run cannot continue, in sentences for the user; null while it can.</summary>
     public string? EndReason =>
-        Cluster.Violation.Case is Exception violation ? $"The run has ended, because a safety property is broken: {violation.Message}."
+        Cluster.Violation is { } violation ? $"The run has ended, because a safety property is broken: {violation.Message}."
         : Count >= MaxMoments ? $"This run has reached its limit of {MaxMoments} moments. Go back and branch off, or use a new seed."
         : Duration >= MaxDuration ? $"This run has reached its limit of {MaxDuration.Minutes} minutes. Go back, or use a new seed."
         : null;

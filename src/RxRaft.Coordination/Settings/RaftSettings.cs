@@ -52,20 +52,20 @@ public sealed class RaftSettings
         await ApplyOrThrowAsync(ToCommand(change), cancellationToken).ConfigureAwait(false);
 
     /// <summary>Applies a change as <see cref="ChangeAsync"/> does, and then waits 2 s for running processes that reject it.</summary>
-    /// <returns>One rejection, if possible one that this change has caused. None if no process has reported one in time.</returns>
+    /// <returns>One rejection, if possible one that this change has caused. Null if no process has reported one in time.</returns>
     /// <inheritdoc cref="ChangeAsync" path="/exception"/>
     /// <remarks>
     /// A rejected change stays stored, and fails the start of each process with those options: correct it, or call <see cref="UndoAsync"/>.
     /// The change also stays if the wait is cancelled, or if the reports cannot be read.
     /// </remarks>
-    public async Task<Option<SettingsRejection>> ChangeAndWaitAsync(SettingsChange change, CancellationToken cancellationToken = default)
+    public async Task<SettingsRejection?> ChangeAndWaitAsync(SettingsChange change, CancellationToken cancellationToken = default)
     {
         var revision = await ApplyOrThrowAsync(ToCommand(change), cancellationToken).ConfigureAwait(false);
-        if (revision == 0) return default;
+        if (revision == 0) return null;
 
         await Task.Delay(ReportTime, process.Time, cancellationToken).ConfigureAwait(false);
         var state = await client.ReadStateAsync(cancellationToken).ConfigureAwait(false);
-        if (state.History.Find(one => one.Number == revision)?.Rejection is not { } report) return default;
+        if (state.History.Find(one => one.Number == revision)?.Rejection is not { } report) return null;
 
         return new SettingsRejection(revision, report);
     }

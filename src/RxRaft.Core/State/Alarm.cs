@@ -1,10 +1,22 @@
+using System.Diagnostics.CodeAnalysis;
+
 namespace RxRaft;
 
 /// <summary>A problem that does not halt the node, but needs an operator. A node has at most one alarm of each kind.</summary>
-/// <param name="Kind">The kind of the problem.</param>
-/// <param name="Message">What is wrong and what to do, in English.</param>
-public sealed record Alarm(AlarmKind Kind, string Message)
+public sealed record Alarm
 {
+    /// <summary>Creates one for an object initializer.</summary>
+    public Alarm() { }
+
+    [SetsRequiredMembers]
+    internal Alarm(AlarmKind kind, string message) => (Kind, Message) = (kind, message);
+
+    /// <summary>The kind of the problem.</summary>
+    public required AlarmKind Kind { get; init; }
+
+    /// <summary>What is wrong and what to do, in English.</summary>
+    public required string Message { get; init; }
+
     /// <summary>Returns a text for clients and health checks. It leaves out messages that may quote the data of other clients.</summary>
     internal string DescribeForClients() => $"Alarm {Kind}: " + (MayQuoteData ? "the node's log names the cause" : Message);
 

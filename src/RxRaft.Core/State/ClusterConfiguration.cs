@@ -124,7 +124,7 @@ public abstract record ClusterConfiguration
     /// (§3.6.2).
     /// </summary>
     /// <param name="getValue">Returns the value of a voter.</param>
-    public T GetQuorumValue<T>(Func<NodeId, T> getValue) where T : struct, IComparable<T> =>
+    internal T GetQuorumValue<T>(Func<NodeId, T> getValue) where T : struct, IComparable<T> =>
         GetQuorumValue(static (voter, function) => function(voter), getValue);
 
     /// <summary>The same as the other overload, without a closure: the function gets an argument.</summary>

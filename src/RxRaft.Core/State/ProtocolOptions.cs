@@ -4,29 +4,34 @@ namespace RxRaft;
 /// The settings of the Raft algorithm. The <see cref="Timeouts"/> belong to the cluster: new ones apply when all voters have been started
 /// with them. The other settings may differ between nodes.
 /// </summary>
-/// <param name="MinElectionTimeout">
-/// The shortest time that a follower waits for a message from the leader before it starts an election. For this time after a
-/// message from the leader, it also votes for no candidate (§4.2.3). Leases last almost as long.
-/// </param>
-/// <param name="MaxElectionTimeout">
-/// The longest time that a follower waits for a message from the leader. Each wait is drawn at random from the range between
-/// the two timeouts, both inclusive (§3.4).
-/// </param>
-/// <param name="HeartbeatInterval">The time between two heartbeats of a leader.</param>
-/// <param name="ClockDriftBound">
-/// The maximum relative difference between the clock rates of two nodes, for example 0.05 for 5 %. Leases are shortened by it.
-/// </param>
-/// <param name="Seed">
-/// The seed for random election timeouts. All nodes may share one. Null: the node draws a seed when it starts, which is right
-/// in production. In a simulation, a fixed seed makes runs with the same inputs identical.
-/// </param>
-public sealed record ProtocolOptions(
-    TimeSpan MinElectionTimeout,
-    TimeSpan MaxElectionTimeout,
-    TimeSpan HeartbeatInterval,
-    double ClockDriftBound,
-    ulong? Seed)
+public sealed record ProtocolOptions
 {
+    /// <summary>
+    /// The shortest time that a follower waits for a message from the leader before it starts an election. For this time after a message
+    /// from the leader, it also votes for no candidate (§4.2.3). Leases last almost as long.
+    /// </summary>
+    public TimeSpan MinElectionTimeout { get; init; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>
+    /// The longest time that a follower waits for a message from the leader. Each wait is drawn at random from the range between the two
+    /// timeouts, both inclusive (§3.4).
+    /// </summary>
+    public TimeSpan MaxElectionTimeout { get; init; } = TimeSpan.FromSeconds(2);
+
+    /// <summary>The time between two heartbeats of a leader.</summary>
+    public TimeSpan HeartbeatInterval { get; init; } = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>
+    /// The maximum relative difference between the clock rates of two nodes, for example 0.05 for 5 %. Leases are shortened by it.
+    /// </summary>
+    public double ClockDriftBound { get; init; } = 0.05;
+
+    /// <summary>
+    /// The seed for random election timeouts. All nodes may share one. Null: the node draws a seed when it starts, which is right in
+    /// production. In a simulation, a fixed seed makes runs with the same inputs identical.
+    /// </summary>
+    public ulong? Seed { get; init; }
+
     /// <summary>The limits on the memory and work of the node.</summary>
     public Limits Limits { get; init; } = Limits.Default;
 
@@ -108,12 +113,7 @@ public sealed record ProtocolOptions(
     /// The default settings, with or without a host: election timeouts of 1 to 2 s, which tolerate packet loss and busy computers, a
     /// heartbeat every 100 ms, a clock drift of at most 5 %, and a seed drawn at the start.
     /// </summary>
-    public static readonly ProtocolOptions Default = new(
-        MinElectionTimeout: TimeSpan.FromSeconds(1),
-        MaxElectionTimeout: TimeSpan.FromSeconds(2),
-        HeartbeatInterval: TimeSpan.FromMilliseconds(100),
-        ClockDriftBound: 0.05,
-        Seed: null);
+    public static readonly ProtocolOptions Default = new();
 
     /// <summary>
     /// The default settings with the timeouts of the Raft paper: 150 to 300 ms, and a heartbeat every 50 ms. For simulations, for tests,

@@ -1,18 +1,28 @@
 namespace RxRaft;
 
 /// <summary>The feature level, time and index of a command. They are the same at every node, and in every replay.</summary>
-/// <param name="FeatureLevel">
-/// The version of the rules that apply to the command, from 1. It never decreases.
-/// See <see cref="IStateMachine{TState, TCommand, TResult}.MaxFeatureLevel"/>.
-/// </param>
-/// <param name="ElapsedTime">
-/// The replicated clock when the leader appended the command. Only differences have a meaning. Leaders measure it with their monotonic
-/// clocks, so it never goes back and never runs faster than those. It falls behind when leaders change or restart. A lock that ends at
-/// <c>ElapsedTime + duration</c> may therefore last longer, but does not end early.
-/// </param>
-/// <param name="Index">The index of the command's entry. It grows with each command, but goes back when all voters lose data.</param>
-public readonly record struct ApplyContext(int FeatureLevel, TimeSpan ElapsedTime, LogIndex Index)
+/// <remarks>A unit test sets only what its command reads: <c>new ApplyContext()</c> has feature level 1.</remarks>
+public readonly record struct ApplyContext
 {
+    internal ApplyContext(int featureLevel, TimeSpan elapsedTime, LogIndex index) =>
+        (FeatureLevel, ElapsedTime, Index) = (featureLevel, elapsedTime, index);
+
+    /// <summary>
+    /// The version of the rules that apply to the command, from 1. It never decreases. See <see cref="IStateMachine{TState, TCommand,
+    /// TResult}.MaxFeatureLevel"/>.
+    /// </summary>
+    public int FeatureLevel { get => field + 1; init => field = value - 1; }   // so that the default value has level 1
+
+    /// <summary>
+    /// The replicated clock when the leader appended the command. Only differences have a meaning. Leaders measure it with their monotonic
+    /// clocks, so it never goes back and never runs faster than those. It falls behind when leaders change or restart. A lock that ends at
+    /// <c>ElapsedTime + duration</c> may therefore last longer, but does not end early.
+    /// </summary>
+    public TimeSpan ElapsedTime { get; init; }
+
+    /// <summary>The index of the command's entry. It grows with each command, but goes back when all voters lose data.</summary>
+    public LogIndex Index { get; init; }
+
     /// <summary>The term of the command's entry. Together with the index, in this order, it can serve as a fencing token.</summary>
     /// <remarks>It grows also after a restore, a recovery or a wipe of all voters: see <see cref="ProtocolOptions.MinTerm"/>.</remarks>
     public Term Term { get; init; }

@@ -20,7 +20,7 @@ internal abstract class Fleet
 
     public List<SwarmProcess> Members => Processes.FindAll(process => process is { IsDeployed: true, IsNode: true });
 
-    public SwarmProcess? Leader => Cluster.Leader.Case is NodeId leader ? Processes.Find(one => one.IsNode && one.Node == leader) : null;
+    public SwarmProcess? Leader => Cluster.Leader is { } leader ? Processes.Find(one => one.IsNode && one.Node == leader) : null;
 
     public List<Incident> ActiveIncidents => Incidents.FindAll(incident => incident.IsActive);
 

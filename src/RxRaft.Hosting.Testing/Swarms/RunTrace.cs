@@ -28,7 +28,7 @@ internal sealed class RunTrace(Func<TimeSpan> getNow, Action<string>? log)
     {
         if (Find(rule) is not null) return;
 
-        Failures.Add(new(kind, rule, getNow(), detail));
+        Failures.Add(new() { Kind = kind, Rule = rule, At = getNow(), Detail = detail });
         Add(detail == "" ? $"\"{rule}\" is broken" : $"\"{rule}\" is broken: {detail}");
     }
 

@@ -88,7 +88,7 @@ public sealed class Swarm
 
         throw new SwarmFailedException(
             $"\"{missing}\" has occurred in no seed. Check that the work can get there, or pass more seeds to one call of Run.\n{report}",
-            new(RuleKind.Coverage, missing, results[^1].Duration, Detail: ""));
+            new() { Kind = RuleKind.Coverage, Rule = missing, At = results[^1].Duration, Detail = "" });
     }
 
     /// <summary>Runs one seed once, and returns its failures instead of throwing them. For searches of many seeds.</summary>

@@ -40,17 +40,29 @@ public sealed class SwarmReport
 }
 
 /// <summary>What one piece of the application's work has done, in all processes.</summary>
-/// <param name="Name">
-/// <c>job:</c>, <c>service:</c>, <c>group:</c>, <c>leader:</c> or <c>outbox:</c> and its name; or <c>locks</c>, <c>requests</c>, or
-/// <c>hosted services</c> for all other code.
-/// </param>
-/// <param name="Runs">How often it has started. Each attempt, partition, acquired lock and request counts.</param>
-/// <param name="Completions">How many runs have returned without an exception. For locks: how many handles were disposed.</param>
-/// <param name="Failures">How many runs have ended with an exception other than a cancellation.</param>
-/// <param name="Waits">How often a timer of it has fired, or it has continued after an <c>await</c>. A fault can target each.</param>
-/// <param name="Faults">For each name of a fault, how often one began while it ran: in its process, or in the whole cluster.</param>
-public sealed record WorkSummary(string Name, int Runs, int Completions, int Failures, long Waits, IReadOnlyDictionary<string, int> Faults)
+public sealed record WorkSummary
 {
+    /// <summary>
+    /// <c>job:</c>, <c>service:</c>, <c>group:</c>, <c>leader:</c> or <c>outbox:</c> and its name; or <c>locks</c>, <c>requests</c>, or
+    /// <c>hosted services</c> for all other code.
+    /// </summary>
+    public required string Name { get; init; }
+
+    /// <summary>How often it has started. Each attempt, partition, acquired lock and request counts.</summary>
+    public required int Runs { get; init; }
+
+    /// <summary>How many runs have returned without an exception. For locks: how many handles were disposed.</summary>
+    public required int Completions { get; init; }
+
+    /// <summary>How many runs have ended with an exception other than a cancellation.</summary>
+    public required int Failures { get; init; }
+
+    /// <summary>How often a timer of it has fired, or it has continued after an <c>await</c>. A fault can target each.</summary>
+    public required long Waits { get; init; }
+
+    /// <summary>For each name of a fault, how often one began while it ran: in its process, or in the whole cluster.</summary>
+    public required IReadOnlyDictionary<string, int> Faults { get; init; }
+
     /// <summary>Returns a line such as <c>job:report: 12 runs, 9 completed, 1 failed, 40 waits; hit by pause (3), kill (1)</c>.</summary>
     public override string ToString()
     {
@@ -62,10 +74,12 @@ public sealed record WorkSummary(string Name, int Runs, int Completions, int Fai
     /// <summary>Adds up those with the same name, and orders them by it.</summary>
     internal static List<WorkSummary> Sum(IEnumerable<WorkSummary> summaries) =>
     [
-        .. summaries.GroupBy(work => work.Name).OrderBy(same => same.Key, StringComparer.Ordinal).Select(same => new WorkSummary(
-            same.Key, same.Sum(work => work.Runs), same.Sum(work => work.Completions), same.Sum(work => work.Failures),
-            same.Sum(work => work.Waits),
-            same.SelectMany(work => work.Faults).AggregateBy(fault => fault.Key, seed: 0, (sum, fault) => sum + fault.Value)
-                .ToImmutableSortedDictionary(StringComparer.Ordinal))),
+        .. summaries.GroupBy(work => work.Name).OrderBy(same => same.Key, StringComparer.Ordinal).Select(same => new WorkSummary
+        {
+            Name = same.Key, Runs = same.Sum(work => work.Runs), Completions = same.Sum(work => work.Completions),
+            Failures = same.Sum(work => work.Failures), Waits = same.Sum(work => work.Waits),
+            Faults = same.SelectMany(work => work.Faults).AggregateBy(fault => fault.Key, seed: 0, (sum, fault) => sum + fault.Value)
+                .ToImmutableSortedDictionary(StringComparer.Ordinal),
+        }),
     ];
 }

@@ -51,12 +51,20 @@ public sealed class SwarmResult
 }
 
 /// <summary>A broken rule.</summary>
-/// <param name="Kind">The kind of the rule.</param>
-/// <param name="Rule">Its name, which is the same for all seeds.</param>
-/// <param name="At">The virtual time since the start of the run.</param>
-/// <param name="Detail">What was seen. It may be empty.</param>
-public sealed record SwarmFailure(RuleKind Kind, string Rule, TimeSpan At, string Detail)
+public sealed record SwarmFailure
 {
+    /// <summary>The kind of the rule.</summary>
+    public required RuleKind Kind { get; init; }
+
+    /// <summary>Its name, which is the same for all seeds.</summary>
+    public required string Rule { get; init; }
+
+    /// <summary>The virtual time since the start of the run.</summary>
+    public required TimeSpan At { get; init; }
+
+    /// <summary>What was seen. It may be empty.</summary>
+    public required string Detail { get; init; }
+
     /// <summary>Returns the time, the rule and the detail.</summary>
     public override string ToString() => $"{RunTrace.Format(At)}: \"{Rule}\" is broken. {Detail}".TrimEnd();
 }

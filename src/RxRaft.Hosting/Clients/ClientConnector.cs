@@ -23,7 +23,7 @@ internal static class ClientConnector
 
         void LogChange(ConnectionStatus change)
         {
-            if (change.Problem.Case is string problem) logger.ClientDisconnected(options.Cluster, change.Address, problem);
+            if (change.Problem is { } problem) logger.ClientDisconnected(options.Cluster, change.Address, problem);
             else logger.ClientConnected(options.Cluster, change.Address);
         }
     }

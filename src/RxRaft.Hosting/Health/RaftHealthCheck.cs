@@ -28,7 +28,7 @@ internal sealed class RaftHealthCheck(RaftHost raft, IOptions<RaftOptions> optio
         var problems = FindProblem(state, running.Storage.CurrentWriteDuration, options.Value.Health).ToSeq()
             .ConcatStrict(FailureTolerance.Of(state).Filter(tolerance => tolerance.IsReduced).Map(tolerance => tolerance.Describe()));
         return problems.IsEmpty
-            ? HealthCheckResult.Healthy($"{new Leadership(state.LeaderId, state.CurrentTerm)}", data)
+            ? HealthCheckResult.Healthy($"{new Leadership(state.LeaderId.ToNullable(), state.CurrentTerm)}", data)
             : HealthCheckResult.Degraded(string.Join(". ", problems), data: data);
     }
 

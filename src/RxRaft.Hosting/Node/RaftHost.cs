@@ -59,7 +59,7 @@ internal sealed class RaftHost(
     public IObservable<Leadership> Leadership => Guard(nodeStarted.Take(1).SelectMany(node => node.Leadership));
 
     /// <summary>The node's <see cref="RaftNode.Lease"/>, from its start on.</summary>
-    public IObservable<Option<Term>> Lease => Guard(nodeStarted.Take(1).SelectMany(node => node.Lease));
+    public IObservable<Term?> Lease => Guard(nodeStarted.Take(1).SelectMany(node => node.Lease));
 
     /// <exception cref="InvalidOperationException">The node has not started.</exception>
     public RaftNode Node => StartedNode.Node;

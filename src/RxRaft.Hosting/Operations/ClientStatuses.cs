@@ -14,12 +14,11 @@ internal static class ClientStatuses
         from pair in clients.CountVersions()
         from part in GetParts(pair.Key)
         let client = pair.Key with { MinFeatureLevel = part.MinFeatureLevel, MaxFeatureLevel = part.MaxFeatureLevel }
-        select new ClientStatus(
-            client.Application, client.ApplicationVersion, client.LibraryVersion, client.MinFeatureLevel, client.MaxFeatureLevel,
-            Count: pair.Value)
+        select new ClientStatus
         {
-            Part = part.Name == PartLevel.Main ? null : part.Name,
-            Problem = clients.FindRejection(part.Name, client)?.Reason,
+            Application = client.Application, ApplicationVersion = client.ApplicationVersion, Version = client.LibraryVersion,
+            MinFeatureLevel = client.MinFeatureLevel, MaxFeatureLevel = client.MaxFeatureLevel, Count = pair.Value,
+            Part = part.Name == PartLevel.Main ? null : part.Name, Problem = clients.FindRejection(part.Name, client)?.Reason,
         });
 
     /// <summary>Combines the clients of all nodes. A sum would count each client once for each node.</summary>
@@ -43,9 +42,11 @@ internal static class ClientStatuses
         if (sorted.Count <= MaxCount) return sorted;
 
         var rest = sorted[(MaxCount - 1)..];
-        var combined = new ClientStatus(
-            Any, Any, Any, rest.Min(client => client.MinFeatureLevel), rest.Min(client => client.MaxFeatureLevel),
-            rest.Sum(client => client.Count));
+        var combined = new ClientStatus
+        {
+            Application = Any, ApplicationVersion = Any, Version = Any, MinFeatureLevel = rest.Min(client => client.MinFeatureLevel),
+            MaxFeatureLevel = rest.Min(client => client.MaxFeatureLevel), Count = rest.Sum(client => client.Count),
+        };
         return [.. sorted[..(MaxCount - 1)], combined with { Problem = FindProblem(rest) }];
     }
 

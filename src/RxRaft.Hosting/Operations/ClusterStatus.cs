@@ -4,17 +4,29 @@ using System.Collections.ObjectModel;
 namespace RxRaft.Hosting;
 
 /// <summary>A cluster as one node sees it, after it has asked the others. Contains no data of the application.</summary>
-/// <param name="Cluster">The name of the cluster.</param>
-/// <param name="Leader">The id of the leader; null if no node that answers is the leader or follows one.</param>
-/// <param name="Term">The leader's term, or that of this node.</param>
-/// <param name="FeatureLevel">The active feature level of the main state machine; 0 if none is active.</param>
-/// <param name="LibraryLevel">The version of RxRaft's formats that all members understand.</param>
-/// <param name="Node">The node that was asked.</param>
-/// <param name="Members">All voters and learners, ordered by id. Empty before the cluster is bootstrapped.</param>
-public sealed record ClusterStatus(
-    string Cluster, ulong? Leader, ulong Term, int FeatureLevel, int LibraryLevel, NodeReport Node,
-    IReadOnlyList<MemberStatus> Members)
+public sealed record ClusterStatus
 {
+    /// <summary>The name of the cluster.</summary>
+    public required string Cluster { get; init; }
+
+    /// <summary>The id of the leader; null if no node that answers is the leader or follows one.</summary>
+    public ulong? Leader { get; init; }
+
+    /// <summary>The leader's term, or that of this node.</summary>
+    public required ulong Term { get; init; }
+
+    /// <summary>The active feature level of the main state machine; 0 if none is active.</summary>
+    public required int FeatureLevel { get; init; }
+
+    /// <summary>The version of RxRaft's formats that all members understand.</summary>
+    public required int LibraryLevel { get; init; }
+
+    /// <summary>The node that was asked.</summary>
+    public required NodeReport Node { get; init; }
+
+    /// <summary>All voters and learners, ordered by id. Empty before the cluster is bootstrapped.</summary>
+    public required IReadOnlyList<MemberStatus> Members { get; init; }
+
     /// <summary>How many more voters may fail before the cluster stops working; null without a leader.</summary>
     public int? FailureTolerance { get; init; }
 
@@ -39,15 +51,26 @@ public sealed record ClusterStatus(
 }
 
 /// <summary>The remote clients of one state machine that run one version of one program. They report these values themselves.</summary>
-/// <param name="Application">The name of the program's entry assembly. Like all texts: at most 64 printable characters, no spaces.</param>
-/// <param name="ApplicationVersion">The informational version of that assembly.</param>
-/// <param name="Version">The version of RxRaft.</param>
-/// <param name="MinFeatureLevel">The lowest level that their state machine supports; 0 if a client in another language did not say.</param>
-/// <param name="MaxFeatureLevel">The highest such level, or 0.</param>
-/// <param name="Count">Their number at the member that has the most. A client connects to every member that it can reach.</param>
-public sealed record ClientStatus(
-    string Application, string ApplicationVersion, string Version, int MinFeatureLevel, int MaxFeatureLevel, int Count)
+public sealed record ClientStatus
 {
+    /// <summary>The name of the program's entry assembly. Like all texts: at most 64 printable characters, no spaces.</summary>
+    public required string Application { get; init; }
+
+    /// <summary>The informational version of that assembly.</summary>
+    public required string ApplicationVersion { get; init; }
+
+    /// <summary>The version of RxRaft.</summary>
+    public required string Version { get; init; }
+
+    /// <summary>The lowest level that their state machine supports; 0 if a client in another language did not say.</summary>
+    public required int MinFeatureLevel { get; init; }
+
+    /// <summary>The highest such level, or 0.</summary>
+    public required int MaxFeatureLevel { get; init; }
+
+    /// <summary>Their number at the member that has the most. A client connects to every member that it can reach.</summary>
+    public required int Count { get; init; }
+
     /// <summary>The part that the levels belong to; null for the main state machine.</summary>
     public string? Part { get; init; }
 
@@ -56,17 +79,29 @@ public sealed record ClientStatus(
 }
 
 /// <summary>One member of a cluster.</summary>
-/// <param name="Id">Its id.</param>
-/// <param name="Address">Its Raft address as host:port; null if it is not known.</param>
-/// <param name="IsVoter">False for a learner, which counts in no quorum.</param>
-/// <param name="Lag">The committed entries that it has not acknowledged to this leader. Null without an answer from the leader.</param>
-/// <param name="LastContactSeconds">
-/// The time since its last message to the leader or, without an answer from the leader, to the node that was asked. Null if there was none.
-/// </param>
-/// <param name="Node">Its own report; null if it did not answer within a second, or runs a version without reports.</param>
-public sealed record MemberStatus(
-    ulong Id, string? Address, bool IsVoter, ulong? Lag, double? LastContactSeconds, NodeReport? Node)
+public sealed record MemberStatus
 {
+    /// <summary>Its id.</summary>
+    public required ulong Id { get; init; }
+
+    /// <summary>Its Raft address as host:port; null if it is not known.</summary>
+    public string? Address { get; init; }
+
+    /// <summary>False for a learner, which counts in no quorum.</summary>
+    public required bool IsVoter { get; init; }
+
+    /// <summary>The committed entries that it has not acknowledged to this leader. Null without an answer from the leader.</summary>
+    public ulong? Lag { get; init; }
+
+    /// <summary>
+    /// The time since its last message to the leader or, without an answer from the leader, to the node that was asked. Null if there was
+    /// none.
+    /// </summary>
+    public double? LastContactSeconds { get; init; }
+
+    /// <summary>Its own report; null if it did not answer within a second, or runs a version without reports.</summary>
+    public NodeReport? Node { get; init; }
+
     /// <summary>Whether it is a voter that counts for <see cref="ClusterStatus.FailureTolerance"/>. False without a leader.</summary>
     public bool IsAvailable { get; init; }
 
@@ -160,8 +195,17 @@ public sealed record NodeReport
 }
 
 /// <summary>A part of one node.</summary>
-/// <param name="Name">Its name.</param>
-/// <param name="FeatureLevel">Its active level, as far as the node knows; 0 until the part is active.</param>
-/// <param name="SnapshotFeatureLevel">Its level in the node's snapshot, at least 1. Do not raise its lowest level above this.</param>
-/// <param name="MaxFeatureLevel">The highest level that the node's program supports.</param>
-public sealed record PartStatus(string Name, int FeatureLevel, int SnapshotFeatureLevel, int MaxFeatureLevel);
+public sealed record PartStatus
+{
+    /// <summary>Its name.</summary>
+    public required string Name { get; init; }
+
+    /// <summary>Its active level, as far as the node knows; 0 until the part is active.</summary>
+    public required int FeatureLevel { get; init; }
+
+    /// <summary>Its level in the node's snapshot, at least 1. Do not raise its lowest level above this.</summary>
+    public required int SnapshotFeatureLevel { get; init; }
+
+    /// <summary>The highest level that the node's program supports.</summary>
+    public required int MaxFeatureLevel { get; init; }
+}

@@ -114,10 +114,11 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
         var state = ShownState;
         var metadata = state.Configuration.Metadata;
         var leader = state.LeaderId.Case is NodeId id ? id.Value : (ulong?)null;
-        return new(
-            options.Cluster, leader, state.CurrentTerm.Value, metadata.FeatureLevel, metadata.LibraryLevel, DescribeNode(state),
-            [.. state.Configuration.Members.Select(member => DescribeMember(state, member))])
+        return new()
         {
+            Cluster = options.Cluster, Leader = leader, Term = state.CurrentTerm.Value, FeatureLevel = metadata.FeatureLevel,
+            LibraryLevel = metadata.LibraryLevel, Node = DescribeNode(state),
+            Members = [.. state.Configuration.Members.Select(member => DescribeMember(state, member))],
             UpgradeDescription = state.LastLog == LogPosition.Zero ? null : UpgradeText.DescribeProgress(state).Case as string,
             Clients = ClientStatuses.Describe(running.Resources.Clients),
         };
@@ -134,9 +135,11 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
         var commit = state.CommitIndex.Value;
         var match = (state.Role as Role.Leader)?.Followers.Find(member).Match(progress => progress.MatchIndex.Value, commit);
         var address = state.Configuration.Metadata.Addresses.Find(member).Case as string ?? Peers.Addresses.GetValueOrDefault(member);
-        return new(
-            member.Value, address, state.Configuration.IsVoter(member), Lag: match > commit ? 0 : commit - match,
-            member == state.Self ? 0 : Peers.GetSilence(member)?.TotalSeconds, Node: null);
+        return new()
+        {
+            Id = member.Value, Address = address, IsVoter = state.Configuration.IsVoter(member), Lag = match > commit ? 0 : commit - match,
+            LastContactSeconds = member == state.Self ? 0 : Peers.GetSilence(member)?.TotalSeconds,
+        };
     }
 
     private NodeReport DescribeNode(NodeState state) => new()
@@ -162,9 +165,12 @@ internal sealed class StatusCollector(RunningNode running, RaftOptions options, 
         SnapshotFeatureLevel = Math.Max(1, state.Snapshot.Configuration.Metadata.FeatureLevel),
         DiskLatencySeconds = running.Storage.Latency.TotalSeconds,
         MaxFeatureLevel = state.Identity.Info.GetMaxFeatureLevel(PartLevel.Main),
-        Parts = state.Identity.Info.Parts.Where(part => part.Name != PartLevel.Main).Select(part => new PartStatus(
-            part.Name, state.Configuration.Metadata.GetFeatureLevel(part.Name),
-            Math.Max(1, state.Snapshot.Configuration.Metadata.GetFeatureLevel(part.Name)), part.MaxFeatureLevel)).ToValueList(),
+        Parts = state.Identity.Info.Parts.Where(part => part.Name != PartLevel.Main).Select(part => new PartStatus
+        {
+            Name = part.Name, FeatureLevel = state.Configuration.Metadata.GetFeatureLevel(part.Name),
+            SnapshotFeatureLevel = Math.Max(1, state.Snapshot.Configuration.Metadata.GetFeatureLevel(part.Name)),
+            MaxFeatureLevel = part.MaxFeatureLevel,
+        }).ToValueList(),
         Version = ProgramVersion.OfLibrary,
         ApplicationVersion = ProgramVersion.OfApplication,
         Alarms = [.. state.Alarms.Map(alarm => $"{alarm.Kind}")],

@@ -121,10 +121,10 @@ public sealed record RaftOptions : CommonNodeOptions
     internal Seq<string> BindingProblems { get; set; } = [];
 
     /// <summary>Returns the id that <see cref="IdFromHostName"/> derives: 1 for kv-0 and for kv-0.kv.default.</summary>
-    /// <returns>None if the name does not end in a hyphen and a number.</returns>
-    public static Option<NodeId> GetIdFromHostName(string hostName)
+    /// <returns>Null if the name does not end in a hyphen and a number.</returns>
+    public static NodeId? GetIdFromHostName(string hostName)
     {
         ArgumentNullException.ThrowIfNull(hostName);
-        return OptionParsing.ParseIdFromHostName(hostName).ToOption();
+        return OptionParsing.ParseIdFromHostName(hostName).ToOption().ToNullable();
     }
 }

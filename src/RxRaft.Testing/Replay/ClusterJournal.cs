@@ -64,10 +64,10 @@ public sealed class ClusterJournal
     /// <param name="title">The name of the run, for people.</param>
     /// <param name="failure">Its failure. It is marked where a check found it, or else at the end.</param>
     /// <exception cref="InvalidOperationException">The journal is not attached to a cluster.</exception>
-    public byte[] ToBytes(string title, Option<SimulationFailure> failure = default)
+    public byte[] ToBytes(string title, SimulationFailure? failure = null)
     {
         WriteEndedPauses();
-        var text = failure.Match(found => $"{found.Property}: {found.Detail}", "");
+        var text = failure is null ? "" : $"{failure.Property}: {failure.Detail}";
         var (offset, time) = symptoms.Where(symptom => text.Contains(symptom.Key, StringComparison.Ordinal))
             .Select(symptom => symptom.Value).Append((records.Count, Cluster.Now)).Min();
         var header = new Journals.ClusterHeader
@@ -82,7 +82,8 @@ public sealed class ClusterJournal
         file.Append(JournalRecordFormat.ClusterMagic.ToArray());
         JournalRecordFormat.WriteRecord(JournalRecordType.ClusterHeader, header, file);
         file.Append(records.WrittenMemory[..offset]);
-        if (failure.IsSome) JournalRecordFormat.WriteRecord(JournalRecordType.ClusterEvent, CreateEvent(Kind.Failed, time, "Failed"), file);
+        if (failure is not null)
+            JournalRecordFormat.WriteRecord(JournalRecordType.ClusterEvent, CreateEvent(Kind.Failed, time, "Failed"), file);
         file.Append(records.WrittenMemory[offset..]);
         return file.WrittenMemory.ToArray();
     }
@@ -122,11 +123,11 @@ public sealed class ClusterJournal
             case SimulationEvent.Crashed crashed: WriteNodeEvent(Kind.Stopped, time, crashed.Node, "Crashed"); break;
             case SimulationEvent.Stopped stopped: WriteNodeEvent(Kind.Stopped, time, stopped.Node, "Stopped"); break;
             case SimulationEvent.Halted halted: WriteNodeEvent(Kind.Stopped, time, halted.Node, $"Halted: {halted.Cause.Message}"); break;
-            case SimulationEvent.Paused(_, var node, var duration):
+            case SimulationEvent.Paused { Node: var node, Duration: var duration }:
                 WriteNodeEvent(Kind.Paused, time, node, $"Paused for {Transcript.FormatTime(duration)}");
                 pauseEnds[node] = time + duration;
                 break;
-            case SimulationEvent.LinksChanged(_, var description):
+            case SimulationEvent.LinksChanged { Description: var description }:
                 var change = CreateEvent(Kind.LinksChanged, time, char.ToUpperInvariant(description[0]) + description[1..]);
                 foreach (var sender in Cluster.Nodes)
                     foreach (var receiver in Cluster.Nodes)
@@ -136,7 +137,7 @@ public sealed class ClusterJournal
                 break;
         }
 
-        if (Cluster.Violation.Case is PropertyViolationException violation) symptoms.TryAdd(violation.Message, (records.Count, time));
+        if (Cluster.Violation is { } violation) symptoms.TryAdd(violation.Message, (records.Count, time));
     }
 
     /// <summary>The simulation has no event for the end of a pause.</summary>

@@ -1,6 +1,7 @@
 namespace RxRaft.Testing;
 
 /// <summary>The cause of a lost message.</summary>
+[Experimental("RXRAFT001")]
 public enum LossCause
 {
     /// <summary>A random loss: see <see cref="NetworkFaults.LossProbability"/>.</summary>

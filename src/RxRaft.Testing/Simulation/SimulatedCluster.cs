@@ -69,14 +69,14 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     public IReadOnlyList<NodeId> RunningNodes => Nodes.Where(IsRunning).ToValueList();
 
     /// <summary>The running nodes in the leader role. There can be several: an isolated leader may have been replaced.</summary>
-    public IReadOnlyList<NodeId> Leaders =>
+    public IReadOnlyList<NodeId> NodesInLeaderRole =>
         Nodes.Where(node => nodesById[node] is { Node: not null, State.Role: Role.Leader }).ToValueList();
 
-    /// <summary>The running leader with the latest term, if there is a leader.</summary>
-    public Option<NodeId> Leader => nodesById.Fold(Option<NodeState>.None, (latest, _, node) =>
+    /// <summary>The running leader with the latest term; null if there is none. <see cref="AwaitLeader"/> waits for one.</summary>
+    public NodeId? Leader => nodesById.Fold(Option<NodeState>.None, (latest, _, node) =>
         node is { Node: not null, State.Role: Role.Leader }
         && latest.ForAll(other => other.CurrentTerm < node.State.CurrentTerm) ? node.State : latest)
-        .Map(leader => leader.Self);
+        .Map(leader => leader.Self).ToNullable();
 
     /// <summary><see cref="Leader"/> with its term: the current value and every change, through all crashes and restarts.</summary>
     /// <remarks>
@@ -84,14 +84,14 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     /// crash that causes it, so an observer of a <c>TestScheduler</c> records its exact time. Completes when the cluster is disposed.
     /// A leader that is cut off or paused counts until it steps down or another one is elected, although its lease may have ended.
     /// </remarks>
-    public IObservable<Leadership> Leadership =>
+    public IObservable<Leadership> LeaderChanges =>
         events.Select(_ => Unit.Default).Merge(Observable.Return(Unit.Default)).Select(_ => GetLeadership()).DistinctUntilChanged();
 
     /// <summary>Every event of the simulation, published when it happens. See <see cref="Transcript"/> for a readable form.</summary>
     public IObservable<SimulationEvent> Events => events.AsObservable();
 
     /// <summary>The first safety property that did not hold, if any. The call that advances virtual time throws it.</summary>
-    public Option<PropertyViolationException> Violation => properties.Violation;
+    public PropertyViolationException? Violation => properties.Violation.Case as PropertyViolationException;
 
     /// <summary>The number of effects that all nodes have started so far. See <see cref="CrashPoint"/>.</summary>
     public long EffectCount { get; private set; }
@@ -322,6 +322,13 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
     /// <exception cref="InvalidOperationException">The scheduler runs in real time.</exception>
     public void Await(Task task, TimeSpan? limit = null) => Await(new ValueTask(task), limit);
 
+    /// <summary>Advances virtual time until there is a <see cref="Leader"/>, and returns it. No time passes if there is one.</summary>
+    /// <param name="limit">The longest wait in virtual time. By default the same as for <see cref="Await(Task, TimeSpan?)"/>.</param>
+    /// <exception cref="LivenessException">No leader was elected within the limit.</exception>
+    public NodeId AwaitLeader(TimeSpan? limit = null) =>
+        TryRunUntil(_ => Leader is not null, limit ?? DefaultAwaitLimit) && Leader is { } leader ? leader
+        : throw new LivenessException($"No leader was elected within {Transcript.FormatTime(limit ?? DefaultAwaitLimit)} (seed {Seed})");
+
     /// <summary>Advances virtual time until a task has completed. Returns its result, or throws its exception.</summary>
     /// <inheritdoc cref="Await(Task, TimeSpan?)"/>
     public T Await<T>(Task<T> task, TimeSpan? limit = null) => Await(new ValueTask<T>(task), limit);
@@ -424,7 +431,7 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
 
     PersistentState IClusterView.GetDurableState(NodeId node) => GetDurableState(node);
 
-    Seq<NodeId> IClusterView.LeaseHolders => toSeq(Leaders)
+    Seq<NodeId> IClusterView.LeaseHolders => toSeq(NodesInLeaderRole)
         .Filter(node => GetState(node).LeaseEnd.Exists(end => GetRemainingTime(node, end) > TimeSpan.Zero)).Strict();
 
     private void RunUntilCompleted(Func<bool> isCompleted, TimeSpan limit)
@@ -447,7 +454,7 @@ public sealed class SimulatedCluster : IDisposable, IClusterView
         return point.Moment;
     }
 
-    private Leadership GetLeadership() => new(Leader, Leader.Match(leader => GetState(leader).CurrentTerm, lastLeaderTerm));
+    private Leadership GetLeadership() => new(Leader, Leader is { } leader ? GetState(leader).CurrentTerm : lastLeaderTerm);
 
     private void RefuseConnectionsTo(NodeId node)
     {

@@ -1,9 +1,13 @@
 namespace RxRaft.Testing;
 
 /// <summary>An event in a <see cref="SimulatedCluster"/>.</summary>
-/// <param name="At">Simulated time since the cluster was created.</param>
-public abstract record SimulationEvent(TimeSpan At)
+public abstract record SimulationEvent
 {
+    internal SimulationEvent(TimeSpan at) => At = at;
+
+    /// <summary>Simulated time since the cluster was created.</summary>
+    public TimeSpan At { get; init; }
+
     /// <summary>A node started, for the first time or again.</summary>
     public sealed record Started : SimulationEvent
     {
@@ -25,24 +29,68 @@ public abstract record SimulationEvent(TimeSpan At)
     public sealed record Stepped(TimeSpan At, NodeId Node, NodeState StateBefore, Transition Transition) : SimulationEvent(At);
 
     /// <summary>A node crashed and lost everything that was not durable.</summary>
-    public sealed record Crashed(TimeSpan At, NodeId Node) : SimulationEvent(At);
+    public sealed record Crashed : SimulationEvent
+    {
+        internal Crashed(TimeSpan at, NodeId node) : base(at) => Node = node;
+
+        /// <summary>The node.</summary>
+        public NodeId Node { get; init; }
+    }
 
     /// <summary>A node stopped on request: it was disposed, or its host shut down.</summary>
-    public sealed record Stopped(TimeSpan At, NodeId Node) : SimulationEvent(At);
+    public sealed record Stopped : SimulationEvent
+    {
+        internal Stopped(TimeSpan at, NodeId node) : base(at) => Node = node;
+
+        /// <summary>The node.</summary>
+        public NodeId Node { get; init; }
+    }
 
     /// <summary>The application of a node or a client wrote to its log. Only in a cluster with services.</summary>
-    /// <param name="Process">The name of the client, or the node as text, such as <c>S1</c>.</param>
-    /// <param name="Level">The name of the <c>LogLevel</c>: Information, Warning, Error or Critical.</param>
-    /// <param name="Category">The category of the logger, usually the full name of a class.</param>
-    /// <param name="Exception">The logged exception; null if there is none.</param>
-    public sealed record Logged(TimeSpan At, string Process, string Level, string Category, string Message, Exception? Exception)
-        : SimulationEvent(At);
+    public sealed record Logged : SimulationEvent
+    {
+        internal Logged(TimeSpan at, string process, string level, string category, string message, Exception? exception) : base(at) =>
+            (Process, Level, Category, Message, Exception) = (process, level, category, message, exception);
+
+        /// <summary>The name of the client, or the node as text, such as <c>S1</c>.</summary>
+        public string Process { get; init; }
+
+        /// <summary>The name of the <c>LogLevel</c>: Information, Warning, Error or Critical.</summary>
+        public string Level { get; init; }
+
+        /// <summary>The category of the logger, usually the full name of a class.</summary>
+        public string Category { get; init; }
+
+        /// <summary>The formatted message.</summary>
+        public string Message { get; init; }
+
+        /// <summary>The logged exception; null if there is none.</summary>
+        public Exception? Exception { get; init; }
+    }
 
     /// <summary>The process of a node is paused for some time, and then continues.</summary>
-    public sealed record Paused(TimeSpan At, NodeId Node, TimeSpan Duration) : SimulationEvent(At);
+    public sealed record Paused : SimulationEvent
+    {
+        internal Paused(TimeSpan at, NodeId node, TimeSpan duration) : base(at) => (Node, Duration) = (node, duration);
+
+        /// <summary>The node.</summary>
+        public NodeId Node { get; init; }
+
+        /// <summary>The length of the pause.</summary>
+        public TimeSpan Duration { get; init; }
+    }
 
     /// <summary>A node stopped itself after a failure, such as a violated invariant.</summary>
-    public sealed record Halted(TimeSpan At, NodeId Node, Exception Cause) : SimulationEvent(At);
+    public sealed record Halted : SimulationEvent
+    {
+        internal Halted(TimeSpan at, NodeId node, Exception cause) : base(at) => (Node, Cause) = (node, cause);
+
+        /// <summary>The node.</summary>
+        public NodeId Node { get; init; }
+
+        /// <summary>The failure.</summary>
+        public Exception Cause { get; init; }
+    }
 
     /// <summary>A node sent a message.</summary>
     [Experimental("RXRAFT001")]
@@ -57,10 +105,23 @@ public abstract record SimulationEvent(TimeSpan At)
     public sealed record Lost(TimeSpan At, NodeId From, NodeId To, RaftMessage Message, LossCause Cause) : SimulationEvent(At);
 
     /// <summary>The process of a client started, paused or ended. Only in a cluster with services.</summary>
-    /// <param name="Client">Its name.</param>
-    /// <param name="Description">What happened, in English.</param>
-    public sealed record ClientChanged(TimeSpan At, string Client, string Description) : SimulationEvent(At);
+    public sealed record ClientChanged : SimulationEvent
+    {
+        internal ClientChanged(TimeSpan at, string client, string description) : base(at) => (Client, Description) = (client, description);
+
+        /// <summary>Its name.</summary>
+        public string Client { get; init; }
+
+        /// <summary>What happened, in English.</summary>
+        public string Description { get; init; }
+    }
 
     /// <summary>Links were cut or restored.</summary>
-    public sealed record LinksChanged(TimeSpan At, string Description) : SimulationEvent(At);
+    public sealed record LinksChanged : SimulationEvent
+    {
+        internal LinksChanged(TimeSpan at, string description) : base(at) => Description = description;
+
+        /// <summary>What has changed, in English.</summary>
+        public string Description { get; init; }
+    }
 }

@@ -3,12 +3,18 @@ using System.Linq;
 namespace RxRaft.Testing;
 
 /// <summary>The failure of a simulated run.</summary>
-/// <param name="Property">
-/// The property that did not hold: a safety property of Raft, <see cref="Liveness"/> or <see cref="Linearizability"/>.
-/// </param>
-/// <param name="Detail">A description of the failure.</param>
-public sealed record SimulationFailure(string Property, string Detail)
+public sealed record SimulationFailure
 {
+    internal SimulationFailure(string property, string detail) => (Property, Kind, Detail) = (property, property, detail);
+
+    /// <summary>
+    /// The property that did not hold: a safety property of Raft, <see cref="Liveness"/> or <see cref="Linearizability"/>.
+    /// </summary>
+    public string Property { get; init; }
+
+    /// <summary>A description of the failure.</summary>
+    public string Detail { get; init; }
+
     /// <summary>The property that a cluster makes progress in time when there are no faults.</summary>
     public const string Liveness = "Liveness";
 
@@ -37,7 +43,7 @@ public sealed record SimulationFailure(string Property, string Detail)
     /// Identifies the kind of failure: two failures of the same kind are treated as the same. It is the property, with more
     /// detail where possible, but does not depend on node ids, times or counts.
     /// </summary>
-    public string Kind { get; init; } = Property;
+    public string Kind { get; init; }
 
     /// <summary>Creates the failure for an exception that ended a run.</summary>
     internal static SimulationFailure FromException(Exception failure) => failure switch

@@ -22,7 +22,7 @@ public static class Transcript
     /// <summary>Returns the lines of one event. There may be none.</summary>
     /// <param name="currentEvent">The event.</param>
     /// <param name="messages">Whether to include sent and lost messages.</param>
-    public static IReadOnlyList<string> GetLines(SimulationEvent currentEvent, bool messages) =>
+    internal static IReadOnlyList<string> GetLines(SimulationEvent currentEvent, bool messages) =>
         DescribeEvent(currentEvent, messages).Map(line => $"{FormatTime(currentEvent.At),14}  {line}").ToValueList();
 
     /// <summary>Describes a message in one line, such as <c>AppendEntries T4 R12, after T3#7, 2 entries, commit index #7</c>.</summary>

@@ -21,7 +21,10 @@ public sealed class CrashPointTest<TState, TCommand, TResult>(WorkloadDefinition
     private static readonly TimeSpan RecoveryTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Slower than the network, so that nodes receive messages about entries that others have not written yet.</summary>
-    private static readonly StorageFaults SlowStorage = new(TimeSpan.FromMilliseconds(0.5), TimeSpan.FromMilliseconds(6));
+    private static readonly StorageFaults SlowStorage = new()
+    {
+        MinLatency = TimeSpan.FromMilliseconds(0.5), MaxLatency = TimeSpan.FromMilliseconds(6),
+    };
 
     /// <summary>
     /// Creates the algorithm of each run. By default <see cref="Raft.Step"/>. Use a variant with a planted defect to see
@@ -144,7 +147,7 @@ public sealed class CrashPointTest<TState, TCommand, TResult>(WorkloadDefinition
         // The request receives the leader and the other voters. It is left out if there is no leader, or no other voter.
         void ScheduleRequest(TimeSpan at, Func<RaftNode, Seq<NodeId>, object> sendRequest) => cluster.Schedule(at, () =>
         {
-            if (cluster.Leader.Case is not NodeId leader) return;
+            if (cluster.Leader is not { } leader) return;
 
             var voters = toSeq(cluster.Nodes).Filter(cluster.GetState(leader).Configuration.IsVoter).Strict();
             if (voters.Count > 1) sendRequest(cluster[leader], voters.Filter(node => node != leader).Strict());

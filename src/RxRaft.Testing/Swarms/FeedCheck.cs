@@ -83,7 +83,7 @@ internal sealed class FeedCheck<TState, TCommand, TResult>
             nextMove.Dispose();
             nextMove = check.Cluster.Schedule(TimeSpan.FromMilliseconds(isSettling ? 2_000 : 10 + Random.NextInt(600)), Move);
             IsCaughtUp = false;
-            node = isSettling ? check.Cluster.Leader.IfNone(ChooseNode) : ChooseNode();
+            node = isSettling ? check.Cluster.Leader ?? ChooseNode() : ChooseNode();
             if (!check.Cluster.IsRunning(node)) return;
 
             if (!isSettling) ChangePositionSometimes();

@@ -12,7 +12,7 @@ internal static class FinalChecks
         TimeSpan limit, StateMachineCluster<TState, TCommand, TResult> cluster, Workload<TState, TCommand, TResult> workload)
     {
         var previousAnswerCount = workload.AnswerCount;
-        cluster.ExpectWithin(current => current.Leader.IsSome, limit, "leader after the last fault");
+        cluster.ExpectWithin(current => current.Leader is not null, limit, "leader after the last fault");
         cluster.ExpectWithin(_ => workload.AnswerCount > previousAnswerCount, limit, "answer after the last fault");
         workload.StopClients();
         cluster.ExpectWithin(

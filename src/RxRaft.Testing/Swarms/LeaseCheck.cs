@@ -26,7 +26,7 @@ internal sealed class LeaseCheck
     }
 
     /// <summary>The stream under test. Tests replace it, to show that the check can fail.</summary>
-    public Func<RaftNode, IObservable<Option<Term>>> Lease { get; init; } = node => node.Lease;
+    public Func<RaftNode, IObservable<Term?>> Lease { get; init; } = node => node.Lease;
 
     /// <inheritdoc cref="Lease"/>
     public Func<RaftNode, Func<Term, IObservable<Term>>, IObservable<Term>> WhileLeader { get; init; } =
@@ -52,7 +52,7 @@ internal sealed class LeaseCheck
                 probes[stepped.Node].OnNext(Unit.Default);
                 break;
 
-            case SimulationEvent.Paused(var at, var node, var duration):
+            case SimulationEvent.Paused { At: var at, Node: var node, Duration: var duration }:
                 var earlier = asleepUntil.GetValueOrDefault(node);
                 asleepUntil[node] = (earlier > at ? earlier : at) + duration + WakeUpTime;
                 break;
@@ -63,7 +63,7 @@ internal sealed class LeaseCheck
     {
         var probe = probes[node] = new();
         asleepUntil.Remove(node);
-        Lease(cluster[node]).Subscribe(lease => OnLease(node, lease), _ => OnEnded(node), () => OnEnded(node));
+        Lease(cluster[node]).Subscribe(lease => OnLease(node, lease.ToOption()), _ => OnEnded(node), () => OnEnded(node));
         WhileLeader(cluster[node], term => probe.Select(_ => term)).Subscribe(term => OnForwarded(node, term), _ => { });
     }
 

@@ -34,8 +34,8 @@ internal sealed class PreferenceCheck
     public void RequireStableLeader(TimeSpan delay, TimeSpan margin)
     {
         var limit = 2 * LeaderPreference.MaxDelayFactor * delay + margin;
-        if (!cluster.TryRunUntil(_ => cluster.Leader.Map(cluster.GetState).Exists(IsFinalLeader), limit))
-            Fail($"{TextFormat.Node(cluster.Leader)} still leads, although a voter has a higher priority");
+        if (!cluster.TryRunUntil(_ => cluster.Leader is { } leader && IsFinalLeader(cluster.GetState(leader)), limit))
+            Fail($"{TextFormat.Node(cluster.Leader.ToOption())} still leads, although a voter has a higher priority");
 
         var countBefore = transferCount;
         cluster.RunFor(4 * delay);

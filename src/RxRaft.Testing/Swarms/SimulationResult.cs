@@ -5,7 +5,7 @@ public sealed record SimulationResult
 {
     internal SimulationResult(
         ulong seed, string description, TimeSpan virtualTime, ReasonCounts reasons, Option<SimulationFailure> failure) =>
-        (Seed, Description, VirtualTime, Reasons, Failure) = (seed, description, virtualTime, reasons, failure);
+        (Seed, Description, VirtualTime, Reasons, Failure) = (seed, description, virtualTime, reasons, failure.Case as SimulationFailure);
 
     /// <summary>The seed of the run.</summary>
     public ulong Seed { get; init; }
@@ -17,10 +17,10 @@ public sealed record SimulationResult
     public TimeSpan VirtualTime { get; init; }
 
     /// <summary>The failure; none if the run passed.</summary>
-    public Option<SimulationFailure> Failure { get; init; }
+    public SimulationFailure? Failure { get; init; }
 
     /// <summary>The crash point of a <see cref="CrashPointTest{TState, TCommand, TResult}"/>; none for other tests.</summary>
-    public Option<CrashPoint> InjectedCrash { get; init; }
+    public CrashPoint? InjectedCrash { get; init; }
 
     /// <summary>
     /// The full path of the <see cref="ClusterJournal"/> of a failed run, if one was written.

@@ -9,7 +9,7 @@ internal sealed class SlowDiskCheck(SimulatedCluster cluster)
     /// <exception cref="LivenessException">No leader commits an entry in time. For that, it must outlast a write.</exception>
     public void RequireProgress()
     {
-        if (cluster.Leader.Case is not NodeId oldLeader) return;
+        if (cluster.Leader is not { } oldLeader) return;
 
         var old = cluster.GetState(oldLeader);
         var latency = 1.5 * old.Options.MaxElectionTimeout;
@@ -18,7 +18,7 @@ internal sealed class SlowDiskCheck(SimulatedCluster cluster)
         if (!CanElectWithout(old)) cluster.Restart(oldLeader);
 
         var limit = 100 * latency;
-        if (!cluster.TryRunUntil(current => current.Leader.Map(current.GetState).Exists(HasCommitted), limit))
+        if (!cluster.TryRunUntil(current => current.Leader is { } leader && HasCommitted(current.GetState(leader)), limit))
             throw new LivenessException(TextFormat.Invariant(
                 $"no leader within {limit.TotalSeconds:0} s, while each write takes {latency.TotalSeconds:0.0} s, seed {cluster.Seed}"));
     }

@@ -2,6 +2,7 @@ namespace RxRaft.Transport;
 
 /// <summary>The reason why a connection was rejected or closed.</summary>
 /// <remarks>The numbers are part of the wire format (raft.proto) and must not change.</remarks>
+[Experimental("RXRAFT001")]
 public enum ConnectionRejectionReason
 {
     /// <summary>The other node sent a reason that this version does not know.</summary>

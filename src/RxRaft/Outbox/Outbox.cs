@@ -72,7 +72,10 @@ public sealed class Outbox<T> : IOutbox
         var key = new OutboxKey(context.Term.Value, context.Index.Value, Number: 0);
         if (!Items.IsEmpty && OutboxKey.Parse(Items[^1].Key) is { } last && last.CompareTo(key) >= 0)
             key = last with { Number = last.Number + 1 };
-        return new(this, Items.Add(new(key.Format(Name), value, group, context.WallClock, receiver)));
+        return new(this, Items.Add(new()
+        {
+            Key = key.Format(Name), Value = value, Group = group, AddedAt = context.WallClock, Receiver = receiver,
+        }));
     }
 
     /// <summary>Returns the outbox without the item of this key; the same outbox if it has none, as when a command is repeated.</summary>
@@ -115,5 +118,5 @@ public sealed class Outbox<T> : IOutbox
 
     private int IndexOf(string key) => Search(key) is >= 0 and var index && Items[index].Key == key ? index : -1;
 
-    private int Search(string key) => Items.BinarySearch(new(key, default!, Group: null, default), KeyOrder);
+    private int Search(string key) => Items.BinarySearch(new() { Key = key, Value = default! }, KeyOrder);
 }

@@ -10,9 +10,13 @@ internal sealed record BackupContents(ClusterName Cluster, NodeId Node, DateTime
 {
     private const int BatchBytes = 64 << 10;
 
-    public BackupInfo Describe(long size) => new(
-        Cluster.Name, Log.Configuration.Metadata.Identity, Node.Value, CreatedAt, Log.LastIndex.Value, Log.Last.Term.Value, size,
-        Log.Configuration.Metadata.LibraryLevel, Log.Configuration.Metadata.FeatureLevel, MayBeStale);
+    public BackupInfo Describe(long size) => new()
+    {
+        Cluster = Cluster.Name, ClusterIdentity = Log.Configuration.Metadata.Identity, Node = Node.Value, CreatedAt = CreatedAt,
+        LastIndex = Log.LastIndex.Value, LastTerm = Log.Last.Term.Value, FileBytes = size,
+        LibraryLevel = Log.Configuration.Metadata.LibraryLevel, FeatureLevel = Log.Configuration.Metadata.FeatureLevel,
+        MayBeStale = MayBeStale,
+    };
 
     /// <summary>Returns changes of limited size that append all entries of a log.</summary>
     public static IEnumerable<Effect.Persist> SplitIntoChanges(Term term, RaftLog log)

@@ -8,7 +8,7 @@ namespace RxRaft;
 internal sealed class ClientObservers(RaftClientOptions options)
 {
     private readonly StateStream<IReadOnlyList<ConnectionStatus>> connections = new(
-        options.Addresses.Distinct().Select(address => new ConnectionStatus(address) { Problem = "connecting" }).ToValueList(),
+        options.Addresses.Distinct().Select(address => new ConnectionStatus { Address = address, Problem = "connecting" }).ToValueList(),
         options.Network.Workers, rules: new());
 
     private readonly StateStream<IReadOnlyList<Alarm>> alarms = new(ValueList<Alarm>.Empty, options.Network.Workers, rules: new());
@@ -19,7 +19,8 @@ internal sealed class ClientObservers(RaftClientOptions options)
     public IObservable<IReadOnlyList<Alarm>> Alarms => Guard(alarms, nameof(Alarms));
 
     public void OnRouteChanged(ClientRoute route) =>
-        connections.Publish(route.DescribeLinks().Map(link => new ConnectionStatus(link.Address) { Problem = link.Problem }).ToValueList());
+        connections.Publish(route.DescribeLinks()
+            .Map(link => new ConnectionStatus { Address = link.Address, Problem = link.Problem.Case as string }).ToValueList());
 
     /// <param name="message">None if the alarm is not active.</param>
     public void SetAlarm(AlarmKind kind, Option<string> message)

@@ -97,7 +97,7 @@ internal sealed class ConnectionPool : IAsyncDisposable
             case RouteEffect.Reconnect(var id): links[id].Reconnect(); break;
             case RouteEffect.Switch(var best): Switch(best.Case as OpenLink); break;
             case RouteEffect.Report(var address, var problem):
-                Report(options.OnConnectionChanged, new(address) { Problem = problem });
+                Report(options.OnConnectionChanged, new() { Address = address, Problem = problem.Case as string });
                 break;
             default: throw Unreachable.Case(effect);
         }

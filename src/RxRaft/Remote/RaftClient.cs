@@ -103,8 +103,8 @@ public class RaftClient<TState, TCommand, TResult> : IRaftClient<TState, TComman
         SharedFeed = new(feed, sender);
     }
 
-    /// <summary>The node to which requests go at the moment: the leader if it can be reached. None without a connection.</summary>
-    public Option<NodeId> CurrentNode => (sender.Route.Connection?.Node).ToOption();
+    /// <summary>The node to which requests go at the moment: the leader if it can be reached. Null without a connection.</summary>
+    public NodeId? CurrentNode => sender.Route.Connection?.Node;
 
     /// <summary>The condition of each address, configured or learned: the current value and every change.</summary>
     /// <remarks>It follows the rules of the streams of a <see cref="RaftNode"/>. After a disposal it is empty, and completes.</remarks>

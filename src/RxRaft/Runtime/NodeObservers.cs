@@ -1,4 +1,3 @@
-using System.Collections.Generic;
 using System.Diagnostics.CodeAnalysis;
 using System.Linq;
 using System.Reactive.Concurrency;
@@ -61,11 +60,9 @@ internal sealed class NodeObservers
         Guard(standings.Select(moment => select(moment.State)).DistinctUntilChanged(), name);
 
     /// <summary>Observes a value that also depends on whether the node holds its lease. That is checked again at the delivery.</summary>
-    public IObservable<T> ObserveLease<T>(
-        Func<NodeState, bool, T> select, IEqualityComparer<T>? comparer = null, [CallerMemberName] string name = "")
+    public IObservable<T> ObserveLease<T>(Func<NodeState, bool, T> select, [CallerMemberName] string name = "")
     {
-        var values = standings.Select(moment => select(moment.State, HoldsLease(moment)))
-            .DistinctUntilChanged(comparer ?? EqualityComparer<T>.Default);
+        var values = standings.Select(moment => select(moment.State, HoldsLease(moment))).DistinctUntilChanged();
         return Guard(Observable.Using(KeepTimerRunning, _ => values), name);
     }
 

@@ -66,6 +66,7 @@ public sealed class FileStorage : IStorage, IDisposable
     }
 
     /// <summary>What was found when the storage was opened.</summary>
+    [Experimental("RXRAFT001")]
     public StorageRecoveryReport RecoveryReport { get; }
 
     /// <summary>A message for each obsolete file that cannot be deleted. A running node tries again every second.</summary>
@@ -101,9 +102,11 @@ public sealed class FileStorage : IStorage, IDisposable
     }
 
     /// <inheritdoc/>
+    [Experimental("RXRAFT001")]
     public Option<NodeId> Owner { get; }
 
     /// <inheritdoc/>
+    [Experimental("RXRAFT001")]
     public IObservable<DiskSpace> DiskSpace => Observable.Using(
         () => new EventLoop("raft disk space").Repeat(SpacePollInterval, () => engine.PollDiskSpace()),
         _ => engine.SpaceMonitor.Reports);

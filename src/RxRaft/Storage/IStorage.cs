@@ -35,6 +35,7 @@ namespace RxRaft.Storage;
 public interface IStorage
 {
     /// <summary>The node to which the storage belongs; none if the storage does not record it.</summary>
+    [Experimental("RXRAFT001")]
     Option<NodeId> Owner => None;
 
     /// <summary>How much space is left. By default it emits nothing: the storage never runs out of space.</summary>
@@ -44,6 +45,7 @@ public interface IStorage
     /// dropped the unfinished snapshot. The remaining chunks of that snapshot must fail in the same way. The node then continues, and tries
     /// again later.
     /// </remarks>
+    [Experimental("RXRAFT001")]
     IObservable<DiskSpace> DiskSpace => System.Reactive.Linq.Observable.Never<DiskSpace>();
 
     /// <summary>The damage that the storage has found in its data. By default it emits nothing.</summary>

@@ -9,6 +9,7 @@ namespace RxRaft.Storage;
 /// <param name="EntryCount">The number of entries in those changes, including entries that later changes or snapshots removed.</param>
 /// <param name="TornTail">The end of a write that a crash interrupted, if there was one. It was removed.</param>
 /// <param name="RemovedFiles">The names of the files that were left behind and not needed. One that is in use is deleted later.</param>
+[Experimental("RXRAFT001")]
 public sealed record StorageRecoveryReport(
     bool IsNew, int SegmentCount, long ChangeCount, long EntryCount, Option<TornTail> TornTail, IReadOnlyList<string> RemovedFiles);
 
@@ -16,4 +17,5 @@ public sealed record StorageRecoveryReport(
 /// <param name="File">The path of the file.</param>
 /// <param name="Offset">The offset of the first removed byte.</param>
 /// <param name="Length">The number of bytes from there to the last byte that had been written.</param>
+[Experimental("RXRAFT001")]
 public sealed record TornTail(string File, long Offset, long Length);

@@ -15,6 +15,7 @@ namespace RxRaft.Transport;
 public interface ITransport
 {
     /// <summary>The id of the node that uses this transport. Constant.</summary>
+    [Experimental("RXRAFT001")]
     NodeId NodeId { get; }
 
     /// <summary>
@@ -38,6 +39,7 @@ public interface ITransport
     /// Only a hint: a wrong or missing one does not affect safety. Emit it after the last message from that node, because a later
     /// message voids it, and never for a node that was not connected before. Threads and errors: as for <see cref="Received"/>.
     /// </remarks>
+    [Experimental("RXRAFT001")]
     IObservable<NodeId> RefusedConnections => Observable.Never<NodeId>();
 
     /// <summary>Peers to or from which a long message is making progress, so that heartbeats wait. By default it never emits.</summary>
@@ -45,14 +47,17 @@ public interface ITransport
     /// Only a hint, which delays elections: a wrong one does not affect safety. Emit it at both nodes, several times in an election
     /// timeout, and only while the receiver gets bytes. Threads and errors: as for <see cref="Received"/>.
     /// </remarks>
+    [Experimental("RXRAFT001")]
     IObservable<NodeId> BusyLinks => Observable.Never<NodeId>();
 
     /// <summary>The peers that reject connections because they belong to another cluster. By default it emits nothing.</summary>
     /// <remarks>Emits at each attempt, on any thread. The node has the alarm <see cref="AlarmKind.IdentityRejected"/> for 5 s.</remarks>
+    [Experimental("RXRAFT001")]
     IObservable<NodeId> ForeignPeers => Observable.Never<NodeId>();
 
     /// <summary>Problems that need an operator. They become alarms of the node. By default it emits nothing.</summary>
     /// <remarks>Emits all that are active, one of each kind: on subscription and after each change, on any thread, one at a time.</remarks>
+    [Experimental("RXRAFT001")]
     IObservable<IReadOnlyList<Alarm>> Alarms => Observable.Never<IReadOnlyList<Alarm>>();
 
     /// <summary>
@@ -64,9 +69,11 @@ public interface ITransport
     /// message that can never be sent. A transport with another format returns the size up to which it can send every
     /// message, whatever the message contains.
     /// </remarks>
+    [Experimental("RXRAFT001")]
     long MaxMessageBytes => long.MaxValue;
 
     /// <summary>Whether the transport can send to a node. Does not say whether that node is running.</summary>
+    [Experimental("RXRAFT001")]
     bool IsKnownNode(NodeId node);
 
     /// <summary>Whether the transport has a working connection to a known node. By default true. Called from any thread.</summary>
@@ -74,6 +81,7 @@ public interface ITransport
     /// Only for monitoring: followers send each other nothing, so nothing else shows that they could not elect a leader. See
     /// <see cref="AlarmKind.MemberUnreachable"/>.
     /// </remarks>
+    [Experimental("RXRAFT001")]
     bool IsReachable(NodeId node) => true;
 
     /// <summary>Sends a message, or buffers it until <see cref="Flush"/>. Returns at once.</summary>
@@ -86,6 +94,7 @@ public interface ITransport
     /// Sends the buffered messages. The node calls this when it has nothing more to send for now. Returns at once. Does
     /// nothing by default.
     /// </summary>
+    [Experimental("RXRAFT001")]
     void Flush() { }
 
     /// <summary>
@@ -98,10 +107,12 @@ public interface ITransport
     void SetClusterIdentity(ClusterIdentity identity) { }
 
     /// <summary>Where other nodes can reach this one. The leader records it in the log. Constant; by default none: unknown.</summary>
+    [Experimental("RXRAFT001")]
     Option<string> Address => None;
 
     /// <summary>Checks an address that an operator has given, and returns it in the form of <see cref="Address"/>. Any thread.</summary>
     /// <exception cref="FormatException">The transport cannot use the address; the message says why. By default always.</exception>
+    [Experimental("RXRAFT001")]
     string NormalizeAddress(string address) => throw new FormatException("this transport has no addresses, so omit it");
 
     /// <summary>Tells the transport where the members are. Does nothing by default.</summary>

@@ -15,6 +15,7 @@ namespace RxRaft.Transport;
 /// <param name="ConnectionsEstablished">Successful connections, outbound and inbound.</param>
 /// <param name="FailedConnectionAttempts">Failed attempts to connect to another node.</param>
 /// <param name="RejectedConnections">Inbound connections that were rejected or closed because of an error, by reason.</param>
+[Experimental("RXRAFT001")]
 public sealed record TransportCounters(
     long FramesSent, long BytesSent, long FramesReceived, long BytesReceived, long MessagesDropped, long MessagesSkipped,
     long ConnectionsEstablished, long FailedConnectionAttempts, IReadOnlyDictionary<ConnectionRejectionReason, long> RejectedConnections);

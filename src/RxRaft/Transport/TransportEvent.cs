@@ -7,6 +7,7 @@ namespace RxRaft.Transport;
 /// Raised after the change, on the thread that caused it. At most 100 events are raised per second; the others are only
 /// counted.
 /// </remarks>
+[Experimental("RXRAFT001")]
 public abstract record TransportEvent
 {
     private TransportEvent() { }

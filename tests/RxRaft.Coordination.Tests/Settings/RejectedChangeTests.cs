@@ -282,7 +282,7 @@ public sealed class RejectedChangeTests : IDisposable
     }
 
     private SettingsRejection? ChangeAndWait(SettingsChange change) =>
-        cluster.Call(cluster.Leader, (RaftSettings all) => all.ChangeAndWaitAsync(change)).Case as SettingsRejection;
+        cluster.Call(cluster.Leader, (RaftSettings all) => all.ChangeAndWaitAsync(change));
 
     private RejectionReport[] GetReports() => [.. cluster.State.History.Select(change => change.Rejection).OfType<RejectionReport>()];
 

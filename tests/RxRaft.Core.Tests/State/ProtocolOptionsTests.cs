@@ -170,7 +170,10 @@ public class ProtocolOptionsTests
     [Fact]
     public void All_problems_are_reported_at_once()
     {
-        var settings = new ProtocolOptions(Ms(0), Ms(-1), Ms(0), ClockDriftBound: 2, Seed: null);
+        var settings = new ProtocolOptions
+        {
+            MinElectionTimeout = Ms(0), MaxElectionTimeout = Ms(-1), HeartbeatInterval = Ms(0), ClockDriftBound = 2, Seed = null,
+        };
 
         Assert.Equal(7, settings.FindProblems(S1, Simple([], [])).Count);
     }
@@ -202,13 +205,9 @@ public class ProtocolOptionsTests
     [Fact]
     public void Omitted_settings_have_their_default_values()
     {
-        var defaults = ProtocolOptions.Default;
-
         Assert.Equal(SnapshotPolicy.Default, new SnapshotPolicy());
         Assert.Equal(67_108_864L, new SnapshotPolicy().Bytes);
-        Assert.Equal(defaults, new(
-            defaults.MinElectionTimeout, defaults.MaxElectionTimeout, defaults.HeartbeatInterval, defaults.ClockDriftBound, defaults.Seed));
-        Assert.True(defaults.ForwardProposals);
+        Assert.Equal(ProtocolOptions.Default, new());
     }
 
     [Theory]

@@ -98,7 +98,7 @@ internal sealed class SimulatedProcess
 
     private async Task DeliverAsync<T>(LockCommand command, Func<NodeId, Task<T>> execute, TaskCompletionSource<T> reply)
     {
-        if (group.Cluster.Leader.Case is not NodeId leader) return;
+        if (group.Cluster.Leader is not { } leader) return;
 
         var result = await execute(leader);
         if (!LosesReplies) scheduler.Schedule(ReplyDelay + ExtraReplyDelay(command), () => reply.TrySetResult(result));

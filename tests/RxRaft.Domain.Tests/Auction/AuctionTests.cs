@@ -31,7 +31,7 @@ public sealed class AuctionTests
         var outcomes = new List<Either<Refusal, Leading>>();
         using var preparing = house.ProposeInOrder(commands).Subscribe();
         using var bidding = house.ProposeInOrder(bids).Subscribe(outcomes.Add);
-        scheduler.ScheduleAbsolute(21 * Second, () => cluster.PowerOff(cluster.Leader.Single()));
+        scheduler.ScheduleAbsolute(21 * Second, () => cluster.PowerOff(cluster.Leader!.Value));
         scheduler.ScheduleAbsolute(61 * Second, () =>
         {
             preparing.Dispose();
@@ -74,7 +74,7 @@ public sealed class AuctionTests
         Swarm.Run([1, 2, 3], swarm => swarm.WithWorkload(CreateWorkload(TimeSpan.FromSeconds(0.3))));
 
     [Fact]
-    public void Crash_point_test_knows_about_deadlines_too() => Assert.Empty(
+    public void Crash_point_test_knows_about_deadlines_too() => Assert.Null(
         new CrashPointTest<House, ICommand<House>, RaftResult>(CreateWorkload(TimeSpan.FromSeconds(0.05))).Run(1, default).Failure);
 
     [Fact]

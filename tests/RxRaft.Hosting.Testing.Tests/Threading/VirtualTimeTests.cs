@@ -123,8 +123,8 @@ public sealed class VirtualTimeTests
         static List<string> RecordRun(ulong seed)
         {
             using var test = new ServiceCluster(Work, Work, seed: seed, maxClockDrift: 0.02);
-            test.Run(4).Cluster.KillProcess(test.Cluster.Leader.Single());
-            test.Advance(3).Run(2).Cluster.Stop(test.Cluster.Leader.Single());
+            test.Run(4).Cluster.KillProcess(test.Cluster.Leader!.Value);
+            test.Advance(3).Run(2).Cluster.Stop(test.Cluster.Leader!.Value);
             test.Advance(2);
             return [.. test.Lines, .. test.Notes.Select(note => $"{note}")];
         }

@@ -140,7 +140,11 @@ public sealed class ClientVersionTests : IAsyncLifetime
         await Task.WhenAll(
             leaving.ReadStateAsync(), cluster.Connect(new NewShop()).ReadStateAsync(), cluster.Connect(new NewShop()).ReadStateAsync());
 
-        var expected = new ClientStatus(ProgramVersion.Application, "", "", MinFeatureLevel: 1, MaxFeatureLevel: 1, Count: 1);
+        var expected = new ClientStatus
+        {
+            Application = ProgramVersion.Application, ApplicationVersion = "", Version = "", MinFeatureLevel = 1, MaxFeatureLevel = 1,
+            Count = 1,
+        };
         Assert.Equal(
             [expected, expected with { MaxFeatureLevel = 2, Count = 2 }],
             ClientStatuses.Describe(clients).Select(client => client with { ApplicationVersion = "", Version = "" }));
@@ -160,7 +164,10 @@ public sealed class ClientVersionTests : IAsyncLifetime
     [Fact]
     public void Status_counts_a_client_once_and_keeps_the_oldest_of_many_versions()
     {
-        var ofOneNode = Enumerable.Range(1, 100).Select(level => new ClientStatus("a", "1", "1", 1, 101 - level, Count: 2)).ToList();
+        var ofOneNode = Enumerable.Range(1, 100).Select(level => new ClientStatus
+        {
+            Application = "a", ApplicationVersion = "1", Version = "1", MinFeatureLevel = 1, MaxFeatureLevel = 101 - level, Count = 2,
+        }).ToList();
 
         var combined = ClientStatuses.Combine([.. ofOneNode, .. ofOneNode.Select(client => client with { Count = 1 })]);
 

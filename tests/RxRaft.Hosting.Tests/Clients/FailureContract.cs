@@ -28,7 +28,7 @@ public abstract class FailureContract : IDisposable
         if (service == typeof(RaftClient<double, double, double>))
             remote = cluster.AddClient("client", services => services.AddRaftClient(_ => { }, new Sum()));
         cluster.RunFor(3 * Second);
-        leader = (NodeId)cluster.Leader;
+        leader = cluster.Leader!.Value;
         client = (SumClient)Invoke(services => services.GetRequiredService(service));
         Await(() => client.ProposeAsync(1));
     }

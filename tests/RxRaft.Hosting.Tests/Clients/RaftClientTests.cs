@@ -27,7 +27,7 @@ public sealed class RaftClientTests
         var client = cluster.Connect(options => options with { Addresses = [$"{follower.Value}"] });
 
         await client.ProposeAsync(new Put("x", "1"));
-        await cluster.Stop((NodeId)client.CurrentNode);
+        await cluster.Stop(client.CurrentNode!.Value);
 
         Assert.Equal("1", await client.ProposeAsync(new Put("x", "2")));
         Assert.Equal("2", (await client.ReadStateAsync())["x"]);
@@ -507,7 +507,7 @@ public sealed class RaftClientTests
     {
         var first = new TaskCompletionSource<string?>(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var client = cluster.Connect(
-            options => configure(options) with { OnConnectionChanged = change => first.TrySetResult(change.Problem.Case as string) });
+            options => configure(options) with { OnConnectionChanged = change => first.TrySetResult(change.Problem) });
         return await first.Task.WaitAsync(MaxWait) ?? "connected";
     }
 

@@ -71,7 +71,7 @@ public sealed class ClientHealthTests : IDisposable
     [Fact]
     public void Client_stays_healthy_and_is_served_when_only_the_leader_is_short_of_space()
     {
-        Cluster.SetDiskSpace(Cluster.Leader.Single(), DiskSpace.Low);
+        Cluster.SetDiskSpace(Cluster.Leader!.Value, DiskSpace.Low);
 
         Assert.Equal(1, Cluster.Await(test.Propose(client, 1)));
         Assert.Equal(HealthStatus.Healthy, CheckHealth().Status);

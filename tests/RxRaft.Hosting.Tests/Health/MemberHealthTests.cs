@@ -293,7 +293,7 @@ public sealed class MemberHealthTests : IDisposable
     private void AssertTolerance(int expected, HealthStatus health, params NodeId[] nodes) => Assert.All(nodes, node =>
     {
         var report = CheckHealth(node);
-        Assert.Equal((Some(expected), health), (cluster[node].Status.FailureTolerance, report.Status));
+        Assert.Equal((expected, health), (cluster[node].Status.FailureTolerance, report.Status));
         Assert.Equal(expected, report.Data["failureTolerance"]);
     });
 

@@ -35,7 +35,7 @@ public sealed class DecoratedServiceTests : IDisposable
     [Fact]
     public void Leader_transfers_its_leadership_when_its_host_stops()
     {
-        var leader = (NodeId)cluster.Leader;
+        var leader = cluster.Leader!.Value;
         var transfers = 0;
         cluster.Events.OfType<SimulationEvent.Logged>().Subscribe(line => transfers += $"{line}".Contains("ransfer") ? 1 : 0);
 
@@ -43,7 +43,7 @@ public sealed class DecoratedServiceTests : IDisposable
         cluster.RunFor(TimeSpan.FromSeconds(5));
 
         Assert.NotEqual(0, transfers);
-        Assert.NotEqual(leader, (NodeId)cluster.Leader);
+        Assert.NotEqual(leader, cluster.Leader!.Value);
     }
 
     private static void Decorate(IServiceCollection services)

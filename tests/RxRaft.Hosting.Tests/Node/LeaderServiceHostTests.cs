@@ -22,14 +22,14 @@ public sealed class LeaderServiceHostTests
         await using var hosts = await StartHosts<RunsUntilCancelled>(3);
 
         var first = await runs.WaitForNext();
-        await hosts.GetHost(first.Leader.Single()).StopAsync();
+        await hosts.GetHost(first.Leader!.Value).StopAsync();
         Assert.Contains(first, runs.Ended);                     // the service returned before its host had stopped
         var second = await runs.WaitForNext();
 
         Assert.NotEqual(first.Leader, second.Leader);
         Assert.True(second.Term > first.Term);                  // so that the term can be used as a fencing token
         Assert.Equal(1, runs.MaxConcurrentRuns);
-        Assert.Contains(hosts.GetLogRecords(first.Leader.Single()), record => record.Message.Contains("transfers leadership"));
+        Assert.Contains(hosts.GetLogRecords(first.Leader!.Value), record => record.Message.Contains("transfers leadership"));
     }
 
     [Fact]

@@ -66,7 +66,7 @@ public sealed class RaftHostTests : IDisposable
 
         var startedNode = hosts.GetService<IObservable<RaftNode<Arr<string>, string, int>>>().FirstAsync()
             .ToTask(ContinuationScheduler);
-        var elected = hosts.GetService<IObservable<Leadership>>().FirstAsync(leadership => leadership.Leader.IsSome)
+        var elected = hosts.GetService<IObservable<Leadership>>().FirstAsync(leadership => leadership.Leader is not null)
             .ToTask(ContinuationScheduler);
         await hosts.First.StartAsync();
         Assert.Same(hosts.GetNode(), await startedNode.WaitAsync(MaxWait));
@@ -102,14 +102,14 @@ public sealed class RaftHostTests : IDisposable
             1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance), "StopHostOnFailure=false");
         var nodes   = Record(hosts.GetService<IObservable<RaftNode>>());
         var leaders = Record(hosts.GetService<IObservable<Leadership>>().Select(leadership => leadership.Leader));
-        var leases  = Record(hosts.GetService<IObservable<Option<Term>>>());
+        var leases  = Record(hosts.GetService<IObservable<Term?>>());
         var work    = Record(hosts.GetService<IObservable<RaftNode>>().WhileLeader(run => Observable.Return(run.FencingToken)));
 
         await Assert.ThrowsAnyAsync<Exception>(
             () => hosts.GetListNode().ProposeAsync(ListStateMachine.HaltingCommand).WaitAsync(MaxWait));
 
-        Assert.True((await leaders)[^2].Value.IsNone);
-        Assert.True((await leases)[^2].Value.IsNone);
+        Assert.Null((await leaders)[^2].Value);
+        Assert.Null((await leases)[^2].Value);
         Exception?[] errors = [(await nodes)[^1].Exception, (await leaders)[^1].Exception, (await leases)[^1].Exception];
         var reason = hosts.GetListNode().Completion.Exception?.InnerException;
         Assert.All([.. errors, (await work)[^1].Exception], error => Assert.Same(reason, error));
@@ -122,7 +122,7 @@ public sealed class RaftHostTests : IDisposable
     public async Task Services_can_observe_the_lease_and_run_leader_work_before_the_node_has_started()
     {
         await using var hosts = HostCluster.Create(1, (builder, raft) => builder.Services.AddRaft(raft, ListStateMachine.Instance));
-        var lease = hosts.GetService<IObservable<Option<Term>>>().FirstAsync(term => term.IsSome).ToTask(ContinuationScheduler);
+        var lease = hosts.GetService<IObservable<Term?>>().FirstAsync(term => term is not null).ToTask(ContinuationScheduler);
         var work = hosts.GetService<IObservable<RaftNode<Arr<string>, string, int>>>()
             .WhileLeader((node, run) => Observable.Return((node.Id, run.FencingToken))).FirstAsync().ToTask(ContinuationScheduler);
 

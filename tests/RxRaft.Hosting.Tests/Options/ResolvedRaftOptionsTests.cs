@@ -16,7 +16,7 @@ public sealed class ResolvedRaftOptionsTests
     [Fact]
     public void Application_can_derive_the_node_id_of_any_host_name() =>
         Assert.Equal(
-            (Some(new NodeId(3)), Option<NodeId>.None),
+            (new NodeId(3), null),
             (RaftOptions.GetIdFromHostName("kv-2.kv.default"), RaftOptions.GetIdFromHostName("laptop")));
 
     [Fact]
@@ -111,9 +111,9 @@ public sealed class ResolvedRaftOptionsTests
     public void Default_timeouts_tolerate_busy_computers_and_limit_requests()
     {
         var resolved = Resolve("");
-        var (min, max, heartbeat, _, _) = resolved.Protocol;
+        var (min, max) = (resolved.Protocol.MinElectionTimeout, resolved.Protocol.MaxElectionTimeout);
 
-        Assert.Equal((1, 2, 0.1), (min.TotalSeconds, max.TotalSeconds, heartbeat.TotalSeconds));
+        Assert.Equal((1, 2, 0.1), (min.TotalSeconds, max.TotalSeconds, resolved.Protocol.HeartbeatInterval.TotalSeconds));
         Assert.Equal(TimeSpan.FromSeconds(10), new RaftOptions().RequestTimeout);
     }
 

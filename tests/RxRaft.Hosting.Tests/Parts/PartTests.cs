@@ -274,7 +274,7 @@ public sealed class PartTests
         var status = test.Call(S1, (RaftOperations operations) => operations.GetStatusAsync());
         Assert.Equal(1, status.FeatureLevel);
         Assert.All(status.Members, member =>
-            Assert.Equal([new("notes", 2, SnapshotFeatureLevel: 2, MaxFeatureLevel: 2)], member.Node!.Parts));
+            Assert.Equal([new() { Name = "notes", FeatureLevel = 2, SnapshotFeatureLevel = 2, MaxFeatureLevel = 2 }], member.Node!.Parts));
     }
 
     [Fact]

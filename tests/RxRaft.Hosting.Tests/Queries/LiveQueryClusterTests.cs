@@ -32,7 +32,7 @@ public sealed class LiveQueryClusterTests : WalletCluster
             if (round % 2 == 0) Cluster.Network.IsolateNode(victim);
             else Restart(Leader);
             for (var batch = 0; batch < 4; batch++) Propose([.. Enumerable.Range(0, 8).Select(_ => WalletMachine.Draw(random))]);
-            Cluster.Await(Cluster[Cluster.Leaders.Single(one => round % 2 == 1 || one != victim)].Operators.TryTakeSnapshot());
+            Cluster.Await(Cluster[Cluster.NodesInLeaderRole.Single(one => round % 2 == 1 || one != victim)].Operators.TryTakeSnapshot());
             Cluster.Network.HealAll();
             Advance(5);
             checks.ForEach(check => check());

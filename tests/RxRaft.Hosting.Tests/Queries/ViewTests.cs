@@ -57,7 +57,7 @@ public sealed class ViewTests : WalletCluster
                 }
 
                 Advance(5);
-                Cluster.Await(Cluster[Cluster.Leaders.Single(one => one != victim)].Operators.TryTakeSnapshot());
+                Cluster.Await(Cluster[Cluster.NodesInLeaderRole.Single(one => one != victim)].Operators.TryTakeSnapshot());
                 if (isFailover) Restart(victim);
                 Cluster.Network.HealAll();
                 Advance(5);

@@ -21,7 +21,7 @@ public sealed class SharedFeedTests : IDisposable
     private SharedFeed<Ledger, int, int> feed = null!;
     private int count;
 
-    private RaftNode<Ledger, int, int> Leader => cluster.GetNode<Ledger, int, int>(cluster.Leader.Single());
+    private RaftNode<Ledger, int, int> Leader => cluster.GetNode<Ledger, int, int>(cluster.Leader!.Value);
 
     private int Subscriptions =>
         cluster.RunningNodes.Sum(node => cluster.GetNode<Ledger, int, int>(node).Feed.Confirmations.SubscriberCount);
@@ -214,7 +214,7 @@ public sealed class SharedFeedTests : IDisposable
             Advance(random.NextBetween(0, 0.3));
             if (i % 10 != 0) continue;
 
-            var leader = cluster.Leader.Single();
+            var leader = cluster.Leader!.Value;
             cluster.PowerOff(leader);
             Advance(3);
             cluster.Restart(leader);

@@ -248,7 +248,7 @@ public sealed class SimulatedClientTests : IDisposable
 
     private static void Inject(SimulatedCluster cluster, string fault)
     {
-        var leader = cluster.Leader.Single();
+        var leader = cluster.Leader!.Value;
         switch (fault)
         {
             case "crash": cluster.PowerOff(leader); break;
@@ -268,5 +268,5 @@ public sealed class SimulatedClientTests : IDisposable
     }
 
     private T Operate<T>(Func<RaftOperations, T> call) =>
-        Cluster.Invoke(Cluster.Leader.Single(), services => call(services.GetRequiredService<RaftOperations>()));
+        Cluster.Invoke(Cluster.Leader!.Value, services => call(services.GetRequiredService<RaftOperations>()));
 }

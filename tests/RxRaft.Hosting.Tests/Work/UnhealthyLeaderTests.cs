@@ -48,7 +48,7 @@ public sealed class UnhealthyLeaderTests : IDisposable
         cluster.Await(cluster.Invoke(leader, services => services.GetRequiredService<RaftOperations>().TransferLeadershipAsync()));
         Advance(2);
 
-        Assert.Equal(cluster.Leader.Single(), working);
+        Assert.Equal(cluster.Leader!.Value, working);
         Assert.Empty(cluster.Nodes.SelectMany(node => cluster[node].Status.Alarms));
     }
 
@@ -61,7 +61,7 @@ public sealed class UnhealthyLeaderTests : IDisposable
 
         Advance(18);
 
-        Assert.Equal((1, cluster.Leader.Single()), (HandOverCount, working));
+        Assert.Equal((1, cluster.Leader!.Value), (HandOverCount, working));
         Assert.True(HasAlarm(leader, AlarmKind.LeaderWorkStuck));
     }
 
@@ -86,7 +86,7 @@ public sealed class UnhealthyLeaderTests : IDisposable
         cluster = new(SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithServices(Add, failOnExceptions: false), new TestScheduler());
         cluster.Start();
         Advance(5);
-        return cluster.Leader.Single();
+        return cluster.Leader!.Value;
 
         void Add(NodeId node, IServiceCollection services) => services
             .AddScoped(provider => new Service(stop => WorkAsync(node, provider, stop)))

@@ -19,7 +19,7 @@ internal sealed class SimulationDriver : IDisposable
 
     public SimulatedCluster Cluster { get; }
 
-    public NodeId Leader => Cluster.Leader.IfNone(() => throw new InvalidOperationException("The cluster has no leader"));
+    public NodeId Leader => Cluster.Leader ?? throw new InvalidOperationException("The cluster has no leader");
 
     /// <summary>The first node that is not the leader.</summary>
     public NodeId Follower => toSeq(Cluster.Nodes).Filter(node => node != Leader).Head;

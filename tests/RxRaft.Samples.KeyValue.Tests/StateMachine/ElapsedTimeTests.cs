@@ -54,5 +54,5 @@ public sealed class ElapsedTimeTests
     private static bool HasLock(Store store, double elapsed, long date = Today) => Write(store, elapsed, date).Find(Lock).IsSome;
 
     private static Store Write(Store store, double elapsed, long date, Seq<Change> changes = default) =>
-        StateMachine.Apply(store, new(date, changes), new(FeatureLevel: 1, TimeSpan.FromMilliseconds(elapsed), LogIndex.Zero)).State;
+        StateMachine.Apply(store, new(date, changes), new() { ElapsedTime = TimeSpan.FromMilliseconds(elapsed) }).State;
 }

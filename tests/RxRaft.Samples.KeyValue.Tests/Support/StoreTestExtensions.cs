@@ -20,5 +20,5 @@ internal static class StoreTestExtensions
 
     /// <summary>Applies a batch whose time is also the cluster's elapsed time.</summary>
     public static (Store State, Seq<ChangeResult> Result) Apply(this StoreStateMachine stateMachine, Store store, ChangeBatch batch) =>
-        stateMachine.Apply(store, batch, new(FeatureLevel: 1, TimeSpan.FromMilliseconds(batch.Time), LogIndex.Zero));
+        stateMachine.Apply(store, batch, new() { ElapsedTime = TimeSpan.FromMilliseconds(batch.Time) });
 }

@@ -59,7 +59,7 @@ internal sealed class TestJournals : IDisposable
         for (var i = 0; i < 30; i++) store.Cluster.Await(store.Put(store.Leader, $"k{i % 7}", $"{i}"));
         var oldLeader = store.Leader;
         store.Cluster.PowerOff(oldLeader);
-        store.ExpectWithin(cluster => cluster.Leader.IsSome, TimeSpan.FromSeconds(5), "new leader");
+        store.ExpectWithin(cluster => cluster.Leader is not null, TimeSpan.FromSeconds(5), "new leader");
         store.Cluster.Restart(oldLeader);
         store.RunForMilliseconds(500);
         store.Cluster.Await(store[store.Leader].Operators.TryAddMember(new NodeId(4)));

@@ -38,7 +38,7 @@ public sealed class RunCheckTests
             var checks = Seq(
                 RunCheck.ForLiveness(SwarmPlan.FromSeed(seed).RecoveryTimeout),
                 KeyValueSwarm.Test.CreateRunCheck(SimulationFailure.Linearizability, seed));
-            Assert.True(result.Failure.IsNone);
+            Assert.Null(result.Failure);
             foreach (var check in checks)
                 for (var part = 0; part < 6; part++)
                 {
@@ -78,7 +78,7 @@ public sealed class RunCheckTests
         Enumerable.Range(1, 100).Select(seed => (ulong)seed)
             .Where(seed => !SwarmPlan.FromSeed(seed).Kinds.HasAny(Faults.MemberChange, Faults.LostDisk))
             .Select(seed => (Seed: seed, Recorded: Record(defect, seed)))
-            .Where(each => each.Recorded.Result.Failure.Exists(failure => failure.Property == property))
+            .Where(each => each.Recorded.Result.Failure?.Property == property)
             .Select(each => (each.Seed, each.Recorded.Run)).First();
 
     private static (SimulationResult Result, RecordedRun Run) Record(Func<NodeState, Input, Transition> step, ulong seed)

@@ -29,7 +29,7 @@ public sealed class ScheduleRunnerTests
             var run = recorder.RecordedRun;
             var replay = Replay(run, run.Events.AsEnumerable());
 
-            Assert.True(result.Failure.IsNone && replay.Failure.IsNone, $"seed {seed}: {replay.Failure}");
+            Assert.True(result.Failure is null && replay.Failure.IsNone, $"seed {seed}: {replay.Failure}");
             Assert.Equal(recordedEvents, replay.SimulationEvents.Where(ChangesNode).Select(DescribeEvent));
             Assert.Equal(run.Events.Count, replay.AppliedEvents.Length);
             snapshots += run.Events.Filter(scheduleEvent => scheduleEvent is ScheduleEvent.SnapshotCompletion).Count;
@@ -198,7 +198,7 @@ public sealed class ScheduleRunnerTests
             $"{at} {node} {step.State.Now} {step.State.CurrentTerm} {step.State.Role} {step.State.LastLog} "
             + $"{step.State.CommitIndex} {step.State.DurableIndex} {step.State.NextDeadline} {step.Reasons}",
         SimulationEvent.Started(var at, var node, var step) => $"{at} {node} {step.Reasons}",
-        SimulationEvent.Stopped(var at, var node) => $"{new SimulationEvent.Crashed(at, node)}",
+        SimulationEvent.Stopped { At: var at, Node: var node } => $"{new SimulationEvent.Crashed(at, node)}",
         _ => $"{currentEvent}",
     };
 }

@@ -93,5 +93,5 @@ public sealed class DefectTests
     }
 
     private static bool IsLeaderKnownToAll(SimulatedCluster cluster) =>
-        cluster.Leader.IsSome && cluster.Nodes.ForAll(node => cluster.GetState(node).LeaderId.IsSome);
+        cluster.Leader is not null && cluster.Nodes.ForAll(node => cluster.GetState(node).LeaderId.IsSome);
 }

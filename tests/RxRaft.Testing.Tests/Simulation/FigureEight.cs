@@ -108,7 +108,7 @@ internal sealed class FigureEight : IDisposable
 
     /// <summary>The only leader, and its term.</summary>
     public (NodeId Leader, ulong Term) Leader =>
-        (Cluster.Leaders.Single(), Cluster.GetState(Cluster.Leaders.Single()).CurrentTerm.Value);
+        (Cluster.NodesInLeaderRole.Single(), Cluster.GetState(Cluster.NodesInLeaderRole.Single()).CurrentTerm.Value);
 
     /// <summary>The highest commit index of all running servers.</summary>
     public ulong CommitIndex => Cluster.RunningNodes.Max(node => Cluster.GetState(node).CommitIndex.Value);

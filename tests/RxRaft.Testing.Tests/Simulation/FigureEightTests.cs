@@ -23,7 +23,7 @@ public sealed class FigureEightTests
         figure.RunStepD();
         Assert.Equal(["1 3 5", "1 3 5", "1 3 5", "1 3 5", "1 3 5"], figure.Logs);
         Assert.Equal((S5, 5ul), figure.Leader);
-        Assert.True(figure.Cluster.Violation.IsNone);
+        Assert.Null(figure.Cluster.Violation);
     }
 
     [Theory]
@@ -45,14 +45,14 @@ public sealed class FigureEightTests
 
         rejections.Clear();
         figure.CampaignWithS5();
-        Assert.Empty(figure.Cluster.Leaders);
+        Assert.Empty(figure.Cluster.NodesInLeaderRole);
         Assert.Equal(
             [S2, S3],
             rejections.Where(rejection => rejection.Cause is VoteRejectionCause.LogBehind)
                 .Select(rejection => rejection.Voter).Distinct().Order());
 
         figure.Cluster.Network.HealAll();
-        figure.Cluster.RunUntil(cluster => cluster.Leader.IsSome && figure.CommitIndex > 3, TimeSpan.FromSeconds(10));
+        figure.Cluster.RunUntil(cluster => cluster.Leader is not null && figure.CommitIndex > 3, TimeSpan.FromSeconds(10));
         Assert.Contains(figure.Leader.Leader, new[] { S2, S3 });
         Assert.StartsWith("1 2 4", figure.Logs[(int)figure.Leader.Leader.Value - 1], StringComparison.Ordinal);
     }

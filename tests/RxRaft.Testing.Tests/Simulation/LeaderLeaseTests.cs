@@ -26,13 +26,13 @@ public sealed class LeaderLeaseTests
         using var cluster = new SimulatedCluster(SimulatedClusterOptions.Create(3, seed: 1), new TestScheduler());
         work.Attach(cluster, allowsEarlyElections: true);
         cluster.Start().RunFor(TimeSpan.FromSeconds(1));
-        var old = cluster.Leaders[0];
+        var old = cluster.NodesInLeaderRole[0];
 
         cluster.Network.IsolateNode(old);
         foreach (var node in cluster.Nodes) cluster.Network.RefuseConnection(node, old);
 
         cluster.RunFor(TimeSpan.FromMilliseconds(30));
-        Assert.Equal((2, 1), (cluster.Leaders.Count, work.TermCount));
+        Assert.Equal((2, 1), (cluster.NodesInLeaderRole.Count, work.TermCount));
         cluster.RunFor(TimeSpan.FromMilliseconds(130));
         Assert.Equal(2, work.TermCount);
         Assert.Empty(work.Overlaps);
@@ -64,7 +64,7 @@ public sealed class LeaderLeaseTests
         using var cluster = StartWithLeader(nodes: 3, seed: 1, Raft.Step);
         cluster.RunFor(TimeSpan.FromMilliseconds(200));
 
-        cluster.Suspend(cluster.Leaders[0], TimeSpan.FromSeconds(11), stopsClock);
+        cluster.Suspend(cluster.NodesInLeaderRole[0], TimeSpan.FromSeconds(11), stopsClock);
 
         Assert.Equal(violation, CatchViolation(() => cluster.RunFor(TimeSpan.FromSeconds(12))).Match(found => found.Property, "none"));
     }
@@ -73,7 +73,7 @@ public sealed class LeaderLeaseTests
     public void Leader_work_is_cancelled_within_10_ms_after_a_suspend()
     {
         using var cluster = StartWithLeader(nodes: 3, seed: 1, Raft.Step);
-        var (leader, cancelled) = (cluster.Leaders[0], new TaskCompletionSource());
+        var (leader, cancelled) = (cluster.NodesInLeaderRole[0], new TaskCompletionSource());
         _ = cluster[leader].RunWhileLeaderAsync((_, leadershipLost) =>
         {
             leadershipLost.Register(cancelled.SetResult);
@@ -102,7 +102,7 @@ public sealed class LeaderLeaseTests
     {
         using var cluster = StartWithLeader(nodes: 3, seed, step);
         cluster.RunFor(TimeSpan.FromMilliseconds(200));
-        var leader = cluster.Leader.IfNone(new NodeId(1));
+        var leader = cluster.Leader ?? new NodeId(1);
         var others = toSeq(cluster.Nodes).Filter(node => node != leader).Strict();
         cluster.Network.CutLink(leader, others[0]);
         cluster.Network.CutLink(others[0], leader);
@@ -136,7 +136,7 @@ public sealed class LeaderLeaseTests
     {
         var cluster = new SimulatedCluster(SimulatedClusterOptions.Create(nodes, seed) with { Step = step }, new TestScheduler());
         cluster.Start();
-        cluster.RunUntil(current => current.Leader.IsSome, TimeSpan.FromSeconds(5));
+        cluster.RunUntil(current => current.Leader is not null, TimeSpan.FromSeconds(5));
         return cluster;
     }
 
@@ -157,7 +157,7 @@ public sealed class LeaderLeaseTests
     {
         var work = new LeaderWork();
         using var cluster = Campaign.RunWithFaults(Raft.Step, seed, prepare: created => work.Attach(created, allowsEarlyElections: false));
-        cluster.Violation.IfSome(violation => throw violation);
+        if (cluster.Violation is { } violation) throw violation;
         Assert.Empty(work.Overlaps);
         return work;
     }

@@ -11,7 +11,7 @@ public sealed class RandomFaultTests
         {
             using var cluster = Campaign.CreateUnreliableCluster(Raft.Step, seed);
             var injector = Campaign.InjectFaults(cluster);
-            cluster.Violation.IfSome(violation => throw violation);
+            if (cluster.Violation is { } violation) throw violation;
             elections += toSeq(cluster.Nodes).Map(node => cluster.GetState(node).CurrentTerm.Value).Max();
 
             injector.StopFaults();

@@ -281,7 +281,7 @@ public sealed class RestoredClusterTests : IDisposable
     {
         Assert.Equal(1, cluster.Await(GetNode(node).ProposeAsync("a", idempotencyKey: "key")));
         Assert.Equal("a restored fired", cluster.Await(GetNode(node).ReadAsync(state => state)));
-        Assert.True(cluster.GetState(cluster.Leader.Single()).LeaseEnd.IsSome);
+        Assert.True(cluster.GetState(cluster.Leader!.Value).LeaseEnd.IsSome);
         Assert.All(cluster.RunningNodes, running => Assert.Empty(cluster[running].Status.Alarms));
     }
 

@@ -31,13 +31,25 @@ public sealed class SimulatedClusterTests
     public async Task Disposed_leader_no_longer_runs_and_can_be_restarted()
     {
         using var cluster = StartWithLeader(SimulatedClusterOptions.Create(3, seed: 1));
-        var leader = cluster.Leader.Single();
+        var leader = cluster.Leader!.Value;
 
         await cluster[leader].DisposeAsync();
 
-        Assert.True(cluster.Leader.IsNone);
+        Assert.Null(cluster.Leader);
         cluster.Restart(leader);
-        cluster.RunUntil(view => view.Leader.IsSome, TimeSpan.FromSeconds(1));
+        cluster.RunUntil(view => view.Leader is not null, TimeSpan.FromSeconds(1));
+    }
+
+    [Fact]
+    public void Awaiting_a_leader_takes_time_only_without_one_and_fails_without_a_majority()
+    {
+        using var cluster = new SimulatedCluster(SimulatedClusterOptions.Create(2, seed: 1), new TestScheduler()).Start();
+        var (leader, electedAt) = (cluster.AwaitLeader(), cluster.Now);
+        Assert.Equal((leader, electedAt), (cluster.AwaitLeader(), cluster.Now));
+
+        cluster.Crash(leader);
+
+        Assert.Throws<LivenessException>(() => cluster.AwaitLeader(TimeSpan.FromSeconds(2)));
     }
 
     [Fact]
@@ -81,7 +93,7 @@ public sealed class SimulatedClusterTests
         for (var seed = 1UL; seed <= 20; seed++)
         {
             using var cluster = StartWithLeader(SimulatedClusterOptions.Create(3, seed));
-            var leader = cluster.Leader.IfNone(S1);
+            var leader = cluster.Leader ?? S1;
             foreach (var other in toSeq(cluster.Nodes).Filter(node => node != leader)) cluster.Network.CutLink(other, leader);
 
             Assert.True(cluster.TryRunUntil(current => current.Leader.Exists(known => known != leader), TimeSpan.FromSeconds(3)),
@@ -152,7 +164,7 @@ public sealed class SimulatedClusterTests
         {
             var options = SimulatedClusterOptions.Create(1, seed) with
             {
-                Storage = new StorageFaults(TimeSpan.FromMilliseconds(100), TimeSpan.FromMilliseconds(100)),
+                Storage = new StorageFaults { MinLatency = TimeSpan.FromMilliseconds(100), MaxLatency = TimeSpan.FromMilliseconds(100) },
                 MaxClockDrift = 0,
             };
             using var cluster = new SimulatedCluster(options, new TestScheduler());
@@ -213,7 +225,7 @@ public sealed class SimulatedClusterTests
     {
         var cluster = new SimulatedCluster(options, new TestScheduler());
         cluster.Start();
-        cluster.RunUntil(current => current.Leader.IsSome, TimeSpan.FromSeconds(5));
+        cluster.RunUntil(current => current.Leader is not null, TimeSpan.FromSeconds(5));
         cluster.RunFor(TimeSpan.FromMilliseconds(100));
         return cluster;
     }

@@ -19,7 +19,7 @@ public sealed class TranscriptTests
         cluster =>
         {
             cluster.RunFor(TimeSpan.FromMilliseconds(500));
-            var leader = cluster.Leader.IfNone(new NodeId(1));
+            var leader = cluster.Leader ?? new NodeId(1);
             cluster.Network.IsolateNode(leader);
             cluster.RunFor(TimeSpan.FromMilliseconds(700));
             cluster.Network.ReconnectNode(leader);

@@ -68,7 +68,7 @@ internal static class Campaign
         }
         catch (PropertyViolationException)
         {
-            Assert.True(cluster.Violation.IsSome);
+            Assert.NotNull(cluster.Violation);
         }
 
         return cluster;

@@ -15,7 +15,7 @@ public sealed class CrashPointTestTests
         var results = points.AsEnumerable().Select(point => ShortTest.Run(seed: 1, point)).ToList();
         var reasons = results.Aggregate(ReasonCounts.Empty, (sum, result) => sum + result.Reasons);
 
-        Assert.All(results, result => Assert.True(result.Failure.IsNone, $"{result}"));
+        Assert.All(results, result => Assert.True(result.Failure is null, $"{result}"));
         Assert.True(points.Count > 300, $"only {points.Count} points");
         Assert.Contains("Reason.LogCompacted", reasons.Occurred.Map(reason => reason.Name));
         Assert.Contains("Reason.ConfigurationAppended", reasons.Occurred.Map(reason => reason.Name));
@@ -48,24 +48,24 @@ public sealed class CrashPointTestTests
     [Fact]
     public void Crash_point_that_no_node_reaches_is_a_failure()
     {
-        var failure = ShortTest.Run(1, new CrashPoint(1_000_000, CrashMoment.BeforeEffect)).Failure.Single();
+        var failure = ShortTest.Run(1, new CrashPoint(1_000_000, CrashMoment.BeforeEffect)).Failure!;
 
         Assert.Equal(("Crash point", "no node reached the crash point before effect 1000000"), (failure.Property, failure.Detail));
     }
 
     [Fact]
     public void Reply_before_its_vote_is_durable_is_detected_without_a_crash() =>
-        Assert.Equal("Durable before sent", CreateTest(Defects.ReplyBeforePersisting).Run(1, default).Failure.Single().Property);
+        Assert.Equal("Durable before sent", CreateTest(Defects.ReplyBeforePersisting).Run(1, default).Failure!.Property);
 
     [Fact]
     public void Vote_that_is_forgotten_on_restart_is_detected_only_with_a_crash()
     {
         var test = CreateTest(Defects.ForgetVoteOnRestart);
 
-        Assert.True(test.Run(1, default).Failure.IsNone, "the defect is detected without a crash");
+        Assert.True(test.Run(1, default).Failure is null, "the defect is detected without a crash");
         Assert.Contains(
             test.FindCrashPoints(1).AsEnumerable().Select(point => test.Run(1, point)),
-            result => result.Failure.Exists(failure => failure.Property == "One vote per term"));
+            result => result.Failure?.Property == "One vote per term");
     }
 
     /// <summary>A shorter test than the default: 680 ms include an election, snapshots and a new member.</summary>

@@ -17,12 +17,12 @@ public sealed class CustomStateMachineTests
     public void Swarm_test_accepts_any_state_machine()
     {
         var correct = new WorkloadSwarm<long, int, long>(SumWorkload with { FinalCommands = [0] });
-        Assert.All(Enumerable.Range(1, 5), seed => Assert.Equal(Option<SimulationFailure>.None, correct.Run((ulong)seed).Failure));
+        Assert.All(Enumerable.Range(1, 5), seed => Assert.Null(correct.Run((ulong)seed).Failure));
 
         var wrong = new WorkloadSwarm<long, int, long>(SumWorkload with { Model = new WrongSumModel() });
         Assert.Contains(
             Enumerable.Range(1, 5).Select(seed => wrong.Run((ulong)seed).Failure),
-            failure => failure.Exists(found => found.Property == SimulationFailure.Linearizability));
+            failure => failure?.Property == SimulationFailure.Linearizability);
     }
 
     [Fact]
@@ -32,7 +32,7 @@ public sealed class CustomStateMachineTests
         var seeds = Enumerable.Range(1, 2_000).Select(seed => (ulong)seed).Where(seed => SwarmPlan.FromSeed(seed).Options is var options
             && options.Configuration.Members.Count == 1 && options.CustomizeProtocol(new(1), options.Protocol).Limits.MaxCommandBytes < 11);
 
-        Assert.Equal(Option<SimulationFailure>.None, test.Run(seeds.First()).Failure);
+        Assert.Null(test.Run(seeds.First()).Failure);
     }
 
     [Fact]
@@ -73,7 +73,7 @@ public sealed class CustomStateMachineTests
         var workload = new WorkloadDefinition<CachedSum, int, long>(new CachingStateMachine(), (_, number, _) => number);
         if (hasModel) workload = workload with { Model = new CachingStateMachine() };
 
-        Assert.Equal(Option<SimulationFailure>.None, new WorkloadSwarm<CachedSum, int, long>(workload).Run(1).Failure);
+        Assert.Null(new WorkloadSwarm<CachedSum, int, long>(workload).Run(1).Failure);
         Assert.False(workload.NodeStateComparer.Equals(new(Sum: 1, Cache: 0), new(Sum: 2, Cache: 0)));
     }
 
@@ -85,7 +85,7 @@ public sealed class CustomStateMachineTests
             StateComparer = EqualityComparer<List<int>>.Default,
         };
 
-        var failure = new WorkloadSwarm<List<int>, int, int>(workload).Run(1).Failure.Single();
+        var failure = new WorkloadSwarm<List<int>, int, int>(workload).Run(1).Failure!;
 
         Assert.Contains("has the same bytes as another node's, but is not equal to it", failure.Detail, StringComparison.Ordinal);
         Assert.Contains(typeof(List<int>).ToString(), failure.Detail, StringComparison.Ordinal);

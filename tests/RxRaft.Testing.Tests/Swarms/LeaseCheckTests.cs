@@ -19,7 +19,7 @@ public sealed class LeaseCheckTests
     public void Stream_of_the_plain_role_shows_two_holders() =>
         AssertFails("still had it", cluster => new(cluster)
         {
-            Lease = node => node.StatusChanges.Select(status => status.Role is NodeRole.Leader ? Some(status.Term) : None)
+            Lease = node => node.StatusChanges.Select(status => status.Role is NodeRole.Leader ? status.Term : (Term?)null)
                 .DistinctUntilChanged(),
         });
 
@@ -28,7 +28,7 @@ public sealed class LeaseCheckTests
         AssertFails("had it in", cluster => new(cluster) { Lease = node => node.Lease.Select(lease => lease.Map(_ => new Term(1))) });
 
     [Fact]
-    public void Stream_that_ends_without_a_last_None_is_detected() =>
+    public void Stream_that_ends_without_a_last_null_is_detected() =>
         AssertFails("ended with the lease", cluster => new(cluster)
         {
             Lease = node => node.Lease.Where(_ => !node.Completion.IsCompleted),

@@ -15,7 +15,7 @@ public sealed class WorkloadSwarmTests
                 ? throw new InvalidOperationException("a client failed")
                 : WorkloadDefinitions.KeyValue.QueryFor(command),
         };
-        var failure = new WorkloadSwarm<StringMap, KeyValueCommand, Option<string>>(definition).Run(1).Failure.Single();
+        var failure = new WorkloadSwarm<StringMap, KeyValueCommand, Option<string>>(definition).Run(1).Failure!;
 
         Assert.Contains("a client failed", failure.Detail, StringComparison.Ordinal);
     }
@@ -27,7 +27,7 @@ public sealed class WorkloadSwarmTests
         var seed = FindSeeds(plan => plan is { SerializerLossProbability: > 0.2, Options.Protocol.Snapshots.Entries: < 25 })
             .First(seed => RunWithoutReadBack(seed).Exists(failure => failure.Detail.Contains("state after", StringComparison.Ordinal)));
 
-        Assert.Equal(Option<SimulationFailure>.None, KeyValueSwarm.Test.Run(seed).Failure);
+        Assert.Null(KeyValueSwarm.Test.Run(seed).Failure);
 
         static Option<SimulationFailure> RunWithoutReadBack(ulong seed)
         {
@@ -48,7 +48,7 @@ public sealed class WorkloadSwarmTests
             && plan.Options.Protocol.StateCheckInterval.TotalSeconds < 3 != takesSnapshots).First();
         var definition = WorkloadDefinitions.KeyValue with { StateMachine = new NeverEqualStateMachine(), CheckDeterminism = false };
 
-        var failure = new WorkloadSwarm<StringMap, KeyValueCommand, Option<string>>(definition).Run(seed).Failure.Single();
+        var failure = new WorkloadSwarm<StringMap, KeyValueCommand, Option<string>>(definition).Run(seed).Failure!;
 
         Assert.Equal(SimulationFailure.StateIntegrity, failure.Property);
         Assert.Contains(alarm, failure.Detail, StringComparison.Ordinal);

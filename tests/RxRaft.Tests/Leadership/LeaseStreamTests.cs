@@ -19,13 +19,13 @@ public sealed class LeaseStreamTests
         var leases = Record(harness.Node.Lease);
 
         harness.WinElection();
-        Assert.Equal([None], GetValues(leases));
+        Assert.Equal([null], GetValues(leases));
 
         harness.AnswerHeartbeat();
         harness.AdvanceBy(200);
         harness.AnswerHeartbeat();
         harness.AdvanceBy(1);
-        Assert.Equal([None, T1, None, T1], GetValues(leases));
+        Assert.Equal([null, T1, null, T1], GetValues(leases));
     }
 
     [Fact]
@@ -49,21 +49,21 @@ public sealed class LeaseStreamTests
 
         harness.Scheduler.Sleep(TimeSpan.FromSeconds(1).Ticks);         // neither steps nor timers run
 
-        Assert.Equal(None, harness.Node.Lease.FirstAsync().Wait());
-        Assert.Equal(None, harness.Node.Leadership.FirstAsync().Wait().Leader);
+        Assert.Null(harness.Node.Lease.FirstAsync().Wait());
+        Assert.Null(harness.Node.Leadership.FirstAsync().Wait().Leader);
     }
 
     [Fact]
     public void Lease_that_expired_before_its_delivery_is_not_delivered()
     {
-        using var slow = harness.Node.Lease.Where(lease => lease.IsSome)
+        using var slow = harness.Node.Lease.Where(lease => lease is not null)
             .Subscribe(_ => harness.Scheduler.Sleep(TimeSpan.FromSeconds(1).Ticks));
         var leases = Record(harness.Node.Lease);
         var runs = Record(harness.Node.WhileLeader(work => Observable.Return(work.FencingToken)));
 
         harness.BecomeLeader();
 
-        Assert.Equal([None], GetValues(leases));
+        Assert.Equal([null], GetValues(leases));
         Assert.Empty(runs);
     }
 
@@ -112,10 +112,10 @@ public sealed class LeaseStreamTests
 
         var reason = node.Completion.Exception?.InnerException;
         Assert.Equal(halts, reason is not null);
-        Assert.Equal((NodeRole.Follower, None), (node.Status.Role, node.Status.Leader));
+        Assert.Equal((NodeRole.Follower, null), (node.Status.Role, node.Status.Leader));
         Assert.All([early, [.. streams.Select(Record)]], (List<List<Notification<string>>> recorded) =>
         {
-            Assert.Equal(["None", "None", "Follower", "Follower None 0", "3", "0", "0", "work"], recorded.Select(all => all[^2].Value));
+            Assert.Equal(["", "", "Follower", "Follower  0", "3", "0", "0", "work"], recorded.Select(all => all[^2].Value));
             Assert.All(recorded, all => Assert.Equal((false, reason), (all[^1].HasValue, all[^1].Exception)));
         });
     }

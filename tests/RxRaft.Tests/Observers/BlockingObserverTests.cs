@@ -115,8 +115,8 @@ public sealed class BlockingObserverTests : IDisposable
     {
         await using var node = await StartLeader();
         for (var n = 0; n < 8; n++) node.Lease.Skip(1).Subscribe(_ => work.Run());
-        var lease = node.Lease.FirstAsync(term => term.IsNone).Select(_ => Thread.CurrentThread.IsThreadPoolThread).ToTask();
-        var leader = node.Leadership.FirstAsync(now => now.Leader.IsNone).Select(_ => Thread.CurrentThread.IsThreadPoolThread).ToTask();
+        var lease = node.Lease.FirstAsync(term => term is null).Select(_ => Thread.CurrentThread.IsThreadPoolThread).ToTask();
+        var leader = node.Leadership.FirstAsync(now => now.Leader is null).Select(_ => Thread.CurrentThread.IsThreadPoolThread).ToTask();
 
         await node.DisposeAsync();
 
@@ -257,7 +257,7 @@ public sealed class BlockingObserverTests : IDisposable
             RequestTimeout = MaxWait,
         }, new Sum());
         await node.ReadAsync(sum => sum).WaitAsync(MaxWait);
-        await node.Lease.FirstAsync(lease => lease.IsSome).Timeout(MaxWait).ToTask();
+        await node.Lease.FirstAsync(lease => lease is not null).Timeout(MaxWait).ToTask();
         return node;
     }
 

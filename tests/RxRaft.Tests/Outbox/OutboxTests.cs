@@ -1,4 +1,7 @@
+using System.Buffers;
 using System.Linq;
+using System.Text.Json;
+using System.Text.Json.Serialization;
 
 namespace RxRaft;
 
@@ -34,5 +37,21 @@ public sealed class OutboxTests
         Assert.Throws<ArgumentException>("items", () => new Outbox<string>("a", items.Reverse()));
     }
 
-    internal static ApplyContext At(ulong term, ulong index) => new(1, TimeSpan.Zero, new(index)) { Term = new(term) };
+    [Fact]
+    public void Item_with_a_default_value_is_read_although_the_options_omit_defaults()
+    {
+        var options = new JsonSerializerOptions { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault };
+        var serializer = new SystemTextJsonSerializer<OutboxItem<int>>(options);
+        var (item, bytes) = (new OutboxItem<int> { Key = "mail-1-1-0", Value = 0 }, new ArrayBufferWriter<byte>());
+
+        serializer.Serialize(item, bytes);
+
+        Assert.Equal(item, serializer.Deserialize(bytes.WrittenMemory));
+    }
+
+    [Fact]
+    public void Context_of_a_unit_test_has_the_first_feature_level() =>
+        Assert.Equal((1, 2), (default(ApplyContext).FeatureLevel, new ApplyContext { FeatureLevel = 2 }.FeatureLevel));
+
+    internal static ApplyContext At(ulong term, ulong index) => new() { Term = new(term), Index = new(index) };
 }

@@ -20,7 +20,7 @@ public sealed class BacklogTests : IDisposable
     private SimulatedCluster cluster = null!;
     private ulong maxBacklog;
 
-    private RaftNode<int, int, int> Leader => GetNode(cluster.Leader.Single());
+    private RaftNode<int, int, int> Leader => GetNode(cluster.Leader!.Value);
 
     private RaftNode<int, int, int> Follower => GetNode(cluster.RunningNodes.First(node => node != Leader.Id));
 

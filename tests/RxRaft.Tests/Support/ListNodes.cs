@@ -14,7 +14,7 @@ internal static class ListNodes
     {
         Origin = ClusterOrigin.Blank,
         Network = NetworkFaults.None with { MinLatency = TimeSpan.Zero, MaxLatency = TimeSpan.Zero },
-        Storage = new(TimeSpan.Zero, TimeSpan.Zero),
+        Storage = new() { MinLatency = TimeSpan.Zero, MaxLatency = TimeSpan.Zero },
         MaxClockDrift = 0,
         CheckDeterminism = false,       // these state machines fail on purpose
     };

@@ -64,7 +64,7 @@ public sealed class CertsCommandTests : IAsyncLifetime
 
         var tls = TlsOptions.LoadPemFiles(GetPath("node-2.pem"), GetPath("node-2.key"), GetPath("ca.pem"));
         await using var transport = TcpTransport.Start(new(new(cluster), new(2), new(IPAddress.Loopback, 0)) { Tls = tls });
-        Assert.Equal(tls.CertificateAuthorities[0].NotAfter, (DateTimeOffset)transport.CertificateExpiry);
+        Assert.Equal(tls.CertificateAuthorities[0].NotAfter, transport.CertificateExpiry!.Value);
     }
 
     [Theory]

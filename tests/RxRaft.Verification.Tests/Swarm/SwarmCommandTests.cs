@@ -120,7 +120,7 @@ public sealed class SwarmCommandTests
             new WorkloadSwarm<StringMap, KeyValueCommand, Option<string>>(WorkloadDefinitions.KeyValue)
             {
                 AlgorithmFactory = () => Defects.NeverDecreaseNextIndex,
-            }.Run(candidate).Failure.Exists(failure => failure.Property == SimulationFailure.Liveness));
+            }.Run(candidate).Failure?.Property == SimulationFailure.Liveness);
 
         var (exitCode, output) = Run(new SwarmOptions { Seed = seed, Shrink = true }, Defects.NeverDecreaseNextIndex);
 

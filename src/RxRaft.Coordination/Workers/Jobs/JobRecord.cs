@@ -4,14 +4,22 @@ using System.Text.Json.Serialization;
 namespace RxRaft.Coordination;
 
 /// <summary>How an occurrence of a job has ended, or several in a row that were skipped. Times are the cluster's, in UTC.</summary>
-/// <param name="Occurrence">The time in the schedule; the first one if there are several.</param>
-/// <param name="Outcome">Each occurrence has exactly one.</param>
-/// <param name="Reason">Why it was given up or skipped.</param>
-/// <param name="RecordedAt">When the cluster has decided that. It is later than the end of the run if the cluster was down.</param>
-public sealed record JobRecord(DateTimeOffset Occurrence, JobOutcome Outcome, JobReason Reason, DateTimeOffset RecordedAt)
+public sealed record JobRecord
 {
+    /// <summary>The time in the schedule; the first one if there are several.</summary>
+    public required DateTimeOffset Occurrence { get; init; }
+
+    /// <summary>Each occurrence has exactly one.</summary>
+    public required JobOutcome Outcome { get; init; }
+
+    /// <summary>Why it was given up or skipped.</summary>
+    public JobReason Reason { get; init; }
+
+    /// <summary>When the cluster has decided that. It is later than the end of the run if the cluster was down.</summary>
+    public required DateTimeOffset RecordedAt { get; init; }
+
     /// <summary>The last occurrence that this record stands for, inclusive.</summary>
-    public DateTimeOffset LastOccurrence { get; init; } = Occurrence;
+    public required DateTimeOffset LastOccurrence { get; init; }
 
     /// <summary>The number of those occurrences. Counting stops at 10,000.</summary>
     public int Count { get; init; } = 1;
@@ -113,13 +121,23 @@ public enum JobPhase
 }
 
 /// <summary>A job, as operators see it. Times are the cluster's, in UTC.</summary>
-/// <param name="Name">As it was passed to <c>AddJob</c>.</param>
-/// <param name="Cron">The schedule of its latest owner.</param>
-/// <param name="TimeZone">The id of that schedule's zone.</param>
-/// <param name="Phase">What it is doing.</param>
-/// <param name="History">The latest 30 records, oldest first.</param>
-public sealed record JobStatus(string Name, string Cron, string TimeZone, JobPhase Phase, IReadOnlyList<JobRecord> History)
+public sealed record JobStatus
 {
+    /// <summary>As it was passed to <c>AddJob</c>.</summary>
+    public required string Name { get; init; }
+
+    /// <summary>The schedule of its latest owner.</summary>
+    public required string Cron { get; init; }
+
+    /// <summary>The id of that schedule's zone.</summary>
+    public required string TimeZone { get; init; }
+
+    /// <summary>What it is doing.</summary>
+    public required JobPhase Phase { get; init; }
+
+    /// <summary>The latest 30 records, oldest first.</summary>
+    public required IReadOnlyList<JobRecord> History { get; init; }
+
     /// <summary>The first occurrence that has not ended: it may be running, due or ahead.</summary>
     /// <remarks>Null in the moment of the declaration, and while the job is paused unless an occurrence has begun.</remarks>
     public DateTimeOffset? Occurrence { get; init; }

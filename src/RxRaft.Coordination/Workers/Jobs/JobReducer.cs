@@ -274,8 +274,11 @@ internal static class JobReducer
 
     private static Next Skip(this JobState job, Occurrences? span, JobReason reason, string? author = null) => span is null
         ? job
-        : job.Record(
-            new(span.First, JobOutcome.Skipped, reason, job.Clock) { LastOccurrence = span.Last, Count = span.Count, Author = author });
+        : job.Record(new()
+        {
+            Occurrence = span.First, LastOccurrence = span.Last, Count = span.Count,
+            Outcome = JobOutcome.Skipped, Reason = reason, RecordedAt = job.Clock, Author = author,
+        });
 
     private static Next Record(this JobState job, JobRecord record)
     {

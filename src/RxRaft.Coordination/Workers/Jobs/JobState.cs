@@ -109,8 +109,9 @@ internal sealed record JobState(JobDefinition Definition, DateTimeOffset Clock, 
 
     public JobPosition GetPosition() => new(Version, Definition, Clock, Cursor, Next, GetSkipRule()?.Until ?? default, IsDue, NextOffset);
 
-    public JobStatus GetStatus(string name) => new(name, Definition.Cron, Definition.TimeZone, Phase, History)
+    public JobStatus GetStatus(string name) => new()
     {
+        Name = name, Cron = Definition.Cron, TimeZone = Definition.TimeZone, Phase = Phase, History = History,
         Occurrence = PausedBy is null ? FirstOpen : Current?.Occurrence,
         WillSkip = Skipping is { Reason: JobReason.Operator } rule && rule.Until == FirstOpen,
         Attempts = Current?.Attempt?.Number ?? 0,

@@ -28,8 +28,9 @@ internal sealed record OpenOccurrence(DateTimeOffset Occurrence)
     /// <summary>The end of the backoff, if the latest attempt has thrown; otherwise null.</summary>
     public DateTimeOffset? RetryAt { get; init; }
 
-    public JobRecord ToRecord(JobOutcome outcome, JobReason reason, DateTimeOffset now) => new(Occurrence, outcome, reason, now)
+    public JobRecord ToRecord(JobOutcome outcome, JobReason reason, DateTimeOffset now) => new()
     {
+        Occurrence = Occurrence, LastOccurrence = Occurrence, Outcome = outcome, Reason = reason, RecordedAt = now,
         IsManual = Author is not null,
         Attempts = Attempt?.Number ?? 0,
         StartedAt = StartedAt,

@@ -10,8 +10,9 @@ internal static class DeploymentFaults
         if (FindOutdated() is []) fleet.TimeoutFactor = fleet.TimeoutFactor == 1 ? incident.Choose(fleet.Sizes.TimeoutFactors) : 1;
 
         var factor = fleet.TimeoutFactor;
-        var (min, max, heartbeat, drift) = Timeouts.From(cluster.Options.Protocol);
-        var timeouts = new Timeouts(min * factor, max * factor, heartbeat * factor, drift);
+        var usual = cluster.Options.Protocol;
+        var timeouts = new Timeouts(
+            usual.MinElectionTimeout * factor, usual.MaxElectionTimeout * factor, usual.HeartbeatInterval * factor, usual.ClockDriftBound);
         fleet.Trace.Add($"the operator deploys: {timeouts}");
         incident.Operator.Roll(FindOutdated(), node =>
         {

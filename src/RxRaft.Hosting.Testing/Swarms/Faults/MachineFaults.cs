@@ -139,7 +139,7 @@ internal static class MachineFaults
     public static void RefuseConnections(Incident incident)
     {
         incident.Duration = Durations.Min(ShortTime, incident.MaxDuration);
-        if (incident.Cluster.Leader.Case is not NodeId leader) return;
+        if (incident.Cluster.Leader is not { } leader) return;
 
         var (random, share) = (incident.Random, incident.Choose(0.6, 1));
         var refused = incident.Cluster.Nodes.Where(node => node != leader && random.NextBool(share)).ToList();

@@ -144,5 +144,9 @@ internal sealed class WorkActivity(WorkId id)
     }
 
     public WorkSummary Summarize() =>
-        new(Name, runs, Completions, Failures, waits, Faults.CountBy(name => name).ToImmutableSortedDictionary(StringComparer.Ordinal));
+        new()
+        {
+            Name = Name, Runs = runs, Completions = Completions, Failures = Failures, Waits = waits,
+            Faults = Faults.CountBy(name => name).ToImmutableSortedDictionary(StringComparer.Ordinal),
+        };
 }

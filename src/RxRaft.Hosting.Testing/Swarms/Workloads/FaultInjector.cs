@@ -123,7 +123,7 @@ internal sealed class FaultInjector : IFaultRun
         }
     }
 
-    private bool HasLease() => cluster.Leader.Exists(leader => cluster.GetState(leader).LeaseEnd.IsSome);
+    private bool HasLease() => cluster.Leader is { } leader && cluster.GetState(leader).LeaseEnd.IsSome;
 
     private void BeginAtNodes(SwarmProcess first, Choice choice)
     {

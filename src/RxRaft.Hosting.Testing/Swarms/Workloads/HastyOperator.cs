@@ -21,7 +21,7 @@ internal sealed class HastyOperator(IFaultRun run, SeededRandom random, bool may
 
     public void ChangeMembers(Incident incident)
     {
-        if (Cluster.Leader.Case is not NodeId leader) return;
+        if (Cluster.Leader is not { } leader) return;
 
         var (node, requests) = (incident.ChooseMember().Node, Cluster[leader].Operators);
         var configuration = Cluster.GetState(leader).Configuration;

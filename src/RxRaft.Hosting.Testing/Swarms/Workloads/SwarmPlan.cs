@@ -177,17 +177,24 @@ internal sealed record SwarmPlan(SimulatedClusterOptions Options, FaultSet Kinds
         if (random.NextBool(0.25)) return NetworkFaults.None;
         if (random.NextBool(0.3)) return NetworkFaults.Unreliable;
 
-        return new(
-            TimeSpan.FromMilliseconds(0.2), random.NextBetween(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(40)),
-            LossProbability: random.NextBool(0.5) ? 0 : random.NextBetween(0, 0.25),
-            DuplicationProbability: random.NextBool(0.5) ? 0 : random.NextBetween(0, 0.25),
-            ReorderingProbability: random.NextBool(0.5) ? 0 : random.NextBetween(0, 0.4),
-            MaxReorderingDelay: random.NextBetween(TimeSpan.Zero, TimeSpan.FromMilliseconds(900)));
+        return new()
+        {
+            MinLatency = TimeSpan.FromMilliseconds(0.2),
+            MaxLatency = random.NextBetween(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(40)),
+            LossProbability = random.NextBool(0.5) ? 0 : random.NextBetween(0, 0.25),
+            DuplicationProbability = random.NextBool(0.5) ? 0 : random.NextBetween(0, 0.25),
+            ReorderingProbability = random.NextBool(0.5) ? 0 : random.NextBetween(0, 0.4),
+            MaxReorderingDelay = random.NextBetween(TimeSpan.Zero, TimeSpan.FromMilliseconds(900)),
+        };
     }
 
     private static StorageFaults ChooseStorageFaults(SeededRandom random) => random.NextBool(0.5)
         ? StorageFaults.None
-        : new(TimeSpan.FromMilliseconds(0.1), random.NextBetween(TimeSpan.FromMilliseconds(0.2), TimeSpan.FromMilliseconds(30)));
+        : new()
+        {
+            MinLatency = TimeSpan.FromMilliseconds(0.1),
+            MaxLatency = random.NextBetween(TimeSpan.FromMilliseconds(0.2), TimeSpan.FromMilliseconds(30)),
+        };
 
     private static ProtocolOptions ChooseProtocol(SeededRandom random)
     {

@@ -14,7 +14,7 @@ internal static class WorkloadRun
         });
         return new(Explain, RepeatWithout)
         {
-            Failures = [.. result.Failure.Map(Convert)],
+            Failures = result.Failure is { } found ? [Convert(found)] : [],
             Faults = test.CreatePlan(seed).Kinds.Names,
             Duration = result.VirtualTime,
             EffectCount = cluster!.EffectCount,
@@ -27,7 +27,7 @@ internal static class WorkloadRun
         {
             var kind = failure.Property == SimulationFailure.Liveness ? RuleKind.Liveness : RuleKind.Safety;
             var file = result.FailureFile.Match(path => $"\nThe playground opens {path}", "");
-            return new(kind, failure.Property, result.VirtualTime, failure.Detail + file);
+            return new() { Kind = kind, Rule = failure.Property, At = result.VirtualTime, Detail = failure.Detail + file };
         }
 
         string Explain(SwarmFailure failure)

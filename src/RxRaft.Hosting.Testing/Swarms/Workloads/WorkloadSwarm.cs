@@ -39,7 +39,7 @@ internal sealed record WorkloadSwarm<TState, TCommand, TResult>(WorkloadDefiniti
     public SimulationResult Run(ulong seed, Action<SimulatedCluster>? onCreated = null)
     {
         var result = Run(seed, CreatePlan(seed), onCreated);
-        return FailureDirectory is { } directory && result.Failure.IsSome ? WriteFailureFile(result, directory) : result;
+        return FailureDirectory is { } directory && result.Failure is not null ? WriteFailureFile(result, directory) : result;
     }
 
     /// <summary>Executes the run of a seed with a changed plan.</summary>
@@ -91,8 +91,8 @@ internal sealed record WorkloadSwarm<TState, TCommand, TResult>(WorkloadDefiniti
             AlgorithmFactory = () => recorder.WrapAlgorithm(AlgorithmFactory()),
             FailureDirectory = null,
         };
-        return recordedTest.Run(seed, cluster => recorder.Attach(cluster)).Failure.Bind(failure =>
-            new Shrinker(AlgorithmFactory) { FinalCheck = CreateRunCheck(failure.Property, seed) }.Shrink(recorder.RecordedRun));
+        return recordedTest.Run(seed, cluster => recorder.Attach(cluster)).Failure is not { } failure ? default
+            : new Shrinker(AlgorithmFactory) { FinalCheck = CreateRunCheck(failure.Property, seed) }.Shrink(recorder.RecordedRun);
     }
 
     /// <summary>Creates the check that decides whether a part of a run fails in the same way as the whole.</summary>
@@ -134,7 +134,7 @@ internal sealed record WorkloadSwarm<TState, TCommand, TResult>(WorkloadDefiniti
             FailureDirectory = null,
         };
         var repeated = recorded.Run(result.Seed, journal.Attach);
-        if (repeated.Failure.IsNone) return WithoutFile("the run passed when it was repeated");
+        if (repeated.Failure is null) return WithoutFile("the run passed when it was repeated");
 
         try
         {
@@ -149,7 +149,7 @@ internal sealed record WorkloadSwarm<TState, TCommand, TResult>(WorkloadDefiniti
 
         SimulationResult WithoutFile(string cause) => result with
         {
-            Failure = result.Failure.Map(failure => failure with { Detail = $"{failure.Detail}\nNo file was written: {cause}" }),
+            Failure = result.Failure! with { Detail = $"{result.Failure.Detail}\nNo file was written: {cause}" },
         };
     }
 

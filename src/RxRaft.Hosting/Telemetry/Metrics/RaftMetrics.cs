@@ -83,7 +83,7 @@ internal sealed class RaftMetrics
         TransportMetrics.Add(meter, () => transport.Counters, () => getState() is null ? [] : [.. transport.SendQueueSizes]);
 
         IEnumerable<Measurement<double>> MeasureCertificate() =>
-            transport.CertificateExpiry.ToNullable() - DateTimeOffset.UtcNow is { } timeLeft ? [new(timeLeft.TotalSeconds)] : [];
+            transport.CertificateExpiry - DateTimeOffset.UtcNow is { } timeLeft ? [new(timeLeft.TotalSeconds)] : [];
     }
 
     /// <summary>Durations of writes to the storage, in seconds.</summary>

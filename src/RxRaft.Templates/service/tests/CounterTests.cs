@@ -17,7 +17,7 @@ public sealed class CounterTests(ITestOutputHelper output)
         using var cluster = new SimulatedCluster(options, new HistoricalScheduler()).Start();
         Assert.Equal(1, IncrementAt(cluster, cluster.Nodes[0]));
 
-        var leader = cluster.Leader.Single();
+        var leader = cluster.AwaitLeader();
         cluster.PowerOff(leader);
 
         var survivor = cluster.Nodes.First(node => node != leader);

@@ -40,7 +40,7 @@ internal class StateMachineCluster<TState, TCommand, TResult> : IDisposable
     /// <summary>The running leader with the latest term.</summary>
     /// <exception cref="InvalidOperationException">There is no leader.</exception>
     public NodeId Leader =>
-        Cluster.Leader.IfNone(() => throw new InvalidOperationException($"no leader, seed {Cluster.Seed}"));
+        Cluster.Leader ?? throw new InvalidOperationException($"no leader, seed {Cluster.Seed}");
 
     /// <summary>The last state that each node has applied, with the index of its last entry.</summary>
     public Map<Ascending<NodeId>, NodeId, (LogIndex Index, TState State)> LatestStates { get; private set; } = [];

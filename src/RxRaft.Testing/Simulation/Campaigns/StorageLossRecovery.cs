@@ -44,7 +44,7 @@ internal sealed class StorageLossRecovery(SimulatedCluster cluster)
     /// </remarks>
     public void ContinueRecovery()
     {
-        if (currentLoss.Case is not StorageLoss loss || cluster.Leader.Case is not NodeId leader) return;
+        if (currentLoss.Case is not StorageLoss loss || cluster.Leader is not { } leader) return;
 
         var configuration = cluster.GetState(leader).Configuration;
         if (!loss.IsRemoved) RemoveMember(loss, cluster[leader]);

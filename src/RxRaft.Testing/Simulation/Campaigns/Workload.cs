@@ -77,7 +77,7 @@ internal sealed class Workload<TState, TCommand, TResult>(
             cluster.ExpectWithin(
                 current =>
                 {
-                    if (request.IsCompleted && AnswerCount == previousAnswerCount && current.Leader.Case is NodeId leader)
+                    if (request.IsCompleted && AnswerCount == previousAnswerCount && current.Leader is { } leader)
                     {
                         CommandCheck?.AddCommand(command);
                         request = SendRequest(clientCount, leader, command);
@@ -104,7 +104,7 @@ internal sealed class Workload<TState, TCommand, TResult>(
                 await SendRequest(client, cluster.ChooseRunningNode(random), GenerateCommand()).ContinueInline();
 
             // Without a result, continue at the leader: if the nodes do not forward requests, only the leader serves them.
-            if (AnswerCount == previousAnswerCount && !isStopping && cluster.Cluster.Leader.Case is NodeId leader)
+            if (AnswerCount == previousAnswerCount && !isStopping && cluster.Cluster.Leader is { } leader)
                 await SendRequest(client, leader, GenerateCommand()).ContinueInline();
             await Rest(TimeSpan.FromMilliseconds(40)).ContinueInline();
         }
@@ -186,7 +186,7 @@ internal sealed class Workload<TState, TCommand, TResult>(
             // Gaps arise on the way from a follower to the leader, so most streams begin at a follower.
             var followers = cluster.Cluster.RunningNodes.Where(IsFollowerWithLeader).ToList();
             if (followers.Count > 0 && random.NextBool(0.8)) await SendStream(followers[random.NextInt(followers.Count)]).ContinueInline();
-            else if (cluster.Cluster.Leader.Case is NodeId leader) await SendStream(leader).ContinueInline();
+            else if (cluster.Cluster.Leader is { } leader) await SendStream(leader).ContinueInline();
             await Rest(TimeSpan.FromMilliseconds(20)).ContinueInline();
         }
     }

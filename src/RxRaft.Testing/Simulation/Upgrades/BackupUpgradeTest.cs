@@ -63,7 +63,7 @@ public static class BackupUpgradeTest
             var backup = new BackedUpPart(file, backupPath, part);
             var replayed = new BackupReplay<TOldState, TOldCommand, TOldResult, TState, TCommand, TResult>(backup, oldVersion, newVersion)
                 .Run();
-            return new(Migrate(newVersion, replayed), backup.CommandCount);
+            return new() { State = Migrate(newVersion, replayed), CommandCount = backup.CommandCount };
         }
         catch (InvalidBackupException invalid)
         {

@@ -46,7 +46,7 @@ public static class RollingUpgradeTest
         for (var level = Math.Min(lowest, highest); level <= highest; level++) runs.Add(RunFromLevel(oldVersion, newVersion, level, seed));
 
         var untested = runs[0].UntestedCommands.Where(name => runs.All(run => run.UntestedCommands.Contains(name)));
-        return new(untested.ToValueList(), runs.Max(run => run.Duration));
+        return new() { UntestedCommands = untested.ToValueList(), Duration = runs.Max(run => run.Duration) };
     }
 
     private static RollingUpgradeResult RunFromLevel<TOldState, TOldCommand, TOldResult, TState, TCommand, TResult>(
@@ -88,7 +88,11 @@ public static class RollingUpgradeTest
         Deploy(isNew: true, holds: false);
         WaitForSnapshotsAt(newProgram.MaxFeatureLevel);
         Deploy(isNew: true, holds: false);
-        return new([.. oldProgram.NeverCompared.Union(newProgram.NeverApplied).Order(StringComparer.Ordinal)], cluster.Now + skipped.Total);
+        return new()
+        {
+            UntestedCommands = [.. oldProgram.NeverCompared.Union(newProgram.NeverApplied).Order(StringComparer.Ordinal)],
+            Duration = cluster.Now + skipped.Total,
+        };
 
         void Deploy(bool isNew, bool holds)
         {

@@ -6,4 +6,5 @@ namespace RxRaft.Transport;
 /// Size of their frames, limited by <see cref="TcpConnectionOptions.MaxQueuedBytes"/>. A message that waits for a
 /// connection is not encoded yet and counts 0.
 /// </param>
+[Experimental("RXRAFT001")]
 public readonly record struct SendQueueSize(int Messages, long Bytes);

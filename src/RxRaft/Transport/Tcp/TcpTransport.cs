@@ -83,9 +83,11 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
     public IObservable<Seq<Input.Receive>> Received => monitor.Received;
 
     /// <inheritdoc/>
+    [Experimental("RXRAFT001")]
     public IObservable<NodeId> RefusedConnections => monitor.Refusals;
 
     /// <inheritdoc/>
+    [Experimental("RXRAFT001")]
     public IObservable<NodeId> ForeignPeers => monitor.ForeignPeers.AsObservable();
 
     /// <inheritdoc/>
@@ -98,6 +100,7 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
     /// Changes in the connections, for logging; at most 100 per second. Observers run on a thread of RxRaft, and delay neither the
     /// transport nor the node. One that throws is unsubscribed, and its exception is written to standard error.
     /// </summary>
+    [Experimental("RXRAFT001")]
     public IObservable<TransportEvent> Events =>
         monitor.Events.DeliverOn(options.Network.Workers).Guard($"{nameof(TcpTransport)}.{nameof(Events)}");
 
@@ -105,9 +108,11 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
     internal IObservable<TransportEvent> SynchronousEvents => monitor.Events;
 
     /// <summary>Totals since the start.</summary>
+    [Experimental("RXRAFT001")]
     public TransportCounters Counters => monitor.Counters;
 
     /// <summary>The messages that currently wait to be sent, by receiver.</summary>
+    [Experimental("RXRAFT001")]
     public IReadOnlyDictionary<NodeId, SendQueueSize> SendQueueSizes =>
         NodeMap.From(peers.All.Select(peer => (peer.Id, peer.Queue.Size))).ToValueDictionary();
 
@@ -117,6 +122,7 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
         .ToValueDictionary();
 
     /// <summary>The address that this node announces, if it has one: see <see cref="TcpTransportOptions.Peers"/>.</summary>
+    [Experimental("RXRAFT001")]
     public Option<string> Address => Optional(peers.Book.Own);
 
     /// <inheritdoc cref="OperatorChannel"/>
@@ -126,18 +132,22 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
     internal ClientAdmission Clients { get; }
 
     /// <summary>When the certificate of this node or one of its issuers expires, whichever is first. None without TLS.</summary>
-    public Option<DateTimeOffset> CertificateExpiry => (tls?.Expiry).ToOption();
+    public DateTimeOffset? CertificateExpiry => tls?.Expiry;
 
     /// <inheritdoc/>
+    [Experimental("RXRAFT001")]
     public long MaxMessageBytes => options.MaxFrameBytes;
 
     /// <inheritdoc/>
+    [Experimental("RXRAFT001")]
     public bool IsKnownNode(NodeId node) => node == NodeId || peers.Find(node) is not null || peers.Book.Configured.ContainsKey(node);
 
     /// <inheritdoc/>
+    [Experimental("RXRAFT001")]
     public bool IsReachable(NodeId node) => peers.Find(node) is { IsAnswering: true };
 
     /// <inheritdoc/>
+    [Experimental("RXRAFT001")]
     public string NormalizeAddress(string address)
     {
         ArgumentNullException.ThrowIfNull(address);
@@ -167,6 +177,7 @@ public sealed class TcpTransport : ITransport, IAsyncDisposable
     public void SetClusterIdentity(ClusterIdentity identity) => Volatile.Write(ref clusterIdentity, identity.Value);
 
     /// <inheritdoc/>
+    [Experimental("RXRAFT001")]
     public void Flush()
     {
         foreach (var peer in peers.All) peer.Queue.Flush();

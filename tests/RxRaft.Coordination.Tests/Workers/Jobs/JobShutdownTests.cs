@@ -122,13 +122,13 @@ public sealed class JobShutdownTests : JobScenario
         using var voters = new SimulatedCluster(options, new TestScheduler());
         voters.Start().RunUntil(_ => Starts.Count > 0, TimeSpan.FromMinutes(2));
         var owner = voters.Nodes.Single(node => $"{node}" == Starts[0].Process);
-        if ((NodeId)voters.Leader != owner) voters.Await(voters[(NodeId)voters.Leader].TransferLeadershipAsync(owner));
+        if (voters.Leader!.Value != owner) voters.Await(voters[voters.Leader!.Value].TransferLeadershipAsync(owner));
 
         voters.Stop(owner);
         voters.RunFor(TimeSpan.FromSeconds(2));
 
         Assert.True(voters.IsRunning(owner));
-        Assert.NotEqual(owner, (NodeId)voters.Leader);
+        Assert.NotEqual(owner, voters.Leader!.Value);
 
         void AddJob(NodeId node, IServiceCollection services) => services
             .AddScoped(own => new Report(this, $"{node}", own.GetRequiredService<TimeProvider>()))

@@ -41,7 +41,7 @@ public sealed class DrainTests
     {
         using var cluster = StartVoters((_, raft) => raft.AddLeaderService<Consumer>().Services
             .AddScoped(own => new Consumer(events, own.GetRequiredService<TimeProvider>()) { DrainTime = TimeSpan.FromSeconds(4) }));
-        var leader = (NodeId)cluster.Leader;
+        var leader = cluster.Leader!.Value;
 
         cluster.Stop(leader);
         cluster.RunFor(TimeSpan.FromSeconds(1));

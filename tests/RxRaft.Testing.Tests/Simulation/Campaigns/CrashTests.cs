@@ -37,11 +37,11 @@ public sealed class CrashTests
             store.Cluster.Start();
             for (var round = 0; round < 12; round++)
             {
-                foreach (var node in store.Cluster.Leaders) _ = store.Append(node, "all", $"{round} ");
+                foreach (var node in store.Cluster.NodesInLeaderRole) _ = store.Append(node, "all", $"{round} ");
                 store.RunForMilliseconds(random.NextBool(0.1) ? random.NextInt(150) : random.NextInt(13));
-                if (store.Cluster.Leader.Case is NodeId leader && random.NextBool(0.8)) store.Cluster.PowerOff(leader);
+                if (store.Cluster.Leader is { } leader && random.NextBool(0.8)) store.Cluster.PowerOff(leader);
                 while (store.Cluster.RunningNodes.Count <= store.Cluster.Nodes.Count / 2) RestartRandomNode(store, random);
-                if (store.Cluster.Leaders.Count == 0) store.Cluster.TryRunUntil(cluster => cluster.Leader.IsSome, TimeSpan.FromSeconds(1));
+                store.Cluster.TryRunUntil(cluster => cluster.Leader is not null, TimeSpan.FromSeconds(1));
             }
 
             store.StartAndAwaitLeader();

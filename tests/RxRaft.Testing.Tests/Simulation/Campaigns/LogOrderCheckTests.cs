@@ -37,7 +37,7 @@ public sealed class LogOrderCheckTests
 
     [Fact]
     public void Model_of_the_test_gets_the_commands_of_timers() =>
-        Assert.Empty(new WorkloadSwarm<Sum, int, int>(Workload with { Model = new ExpiringSum() }).Run(1).Failure);
+        Assert.Null(new WorkloadSwarm<Sum, int, int>(Workload with { Model = new ExpiringSum() }).Run(1).Failure);
 
     [Fact]
     [Trait(Category.Name, Category.Slow)]
@@ -47,9 +47,9 @@ public sealed class LogOrderCheckTests
         var defective = correct with { AlgorithmFactory = () => Defects.ServeStaleReads };
 
         var seed = (ulong)Enumerable.Range(1, 20).First(number =>
-            defective.Run((ulong)number).Failure.Exists(failure => failure.Property == SimulationFailure.Linearizability));
+            defective.Run((ulong)number).Failure?.Property == SimulationFailure.Linearizability);
 
-        Assert.Empty(correct.Run(seed).Failure);
+        Assert.Null(correct.Run(seed).Failure);
         Assert.Contains("The log gives no such result", defective.Shrink(seed).Single().Failure.Detail, StringComparison.Ordinal);
     }
 

@@ -13,7 +13,7 @@ public sealed class StorageLossRecoveryTests
         var (rejectedVotes, exclusions) = (0, 0);
         foreach (var result in seeds.Select(seed => KeyValueSwarm.Test.Run(seed)))
         {
-            Assert.Equal(Option<SimulationFailure>.None, result.Failure);
+            Assert.Null(result.Failure);
             rejectedVotes += result.Reasons.Occurred.Exists(reason => reason.Name == "VoteRejectionCause.NeverJoined") ? 1 : 0;
             exclusions   += result.Reasons.Occurred.Exists(reason => reason.Name == "Reason.NodeRejected") ? 1 : 0;
         }
@@ -27,7 +27,7 @@ public sealed class StorageLossRecoveryTests
     {
         using var cluster = new SimulatedCluster(SimulatedClusterOptions.Create(nodes: 3, seed: 1), new HistoricalScheduler()).Start();
         cluster.RunFor(TimeSpan.FromSeconds(1));
-        var followers = cluster.Nodes.Except(cluster.Leaders).ToList();
+        var followers = cluster.Nodes.Except(cluster.NodesInLeaderRole).ToList();
         var recovery = new StorageLossRecovery(cluster);
         recovery.LoseStorage(followers[0]);
 

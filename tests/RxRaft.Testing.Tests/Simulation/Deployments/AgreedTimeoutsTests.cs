@@ -98,7 +98,7 @@ public sealed class AgreedTimeoutsTests
         var latency = TimeSpan.FromMilliseconds(200);
         store.Cluster.Network.Faults = NetworkFaults.None with { MinLatency = latency, MaxLatency = latency };
         store.RunForMilliseconds(3_000);
-        Assert.Empty(store.Cluster.Leaders);
+        Assert.Empty(store.Cluster.NodesInLeaderRole);
 
         RollOut(store, Long, S1, S2, S3);
 

@@ -28,7 +28,7 @@ public sealed class BootstrapTests
 
         store.RunForMilliseconds(5_000);
 
-        Assert.Empty(store.Cluster.Leaders);
+        Assert.Empty(store.Cluster.NodesInLeaderRole);
         Assert.StartsWith("no answer from S3.", store.GetIdentity(S2).Discovery.Problem, StringComparison.Ordinal);
         store.StartAndAwaitLeader();
     }
@@ -41,7 +41,7 @@ public sealed class BootstrapTests
         store.Redeploy(S3, listed: ClusterConfiguration.Of(2, 3));
         store.RunForMilliseconds(2_000);
 
-        Assert.Empty(store.Cluster.Leaders);
+        Assert.Empty(store.Cluster.NodesInLeaderRole);
         Assert.StartsWith("S3 was started with voters S2 S3, but", store.GetIdentity(S1).Discovery.Problem, StringComparison.Ordinal);
     }
 
@@ -68,7 +68,7 @@ public sealed class BootstrapTests
         store.Redeploy(S3);
         store.RunForMilliseconds(3_000);
 
-        Assert.Empty(store.Cluster.Leaders);
+        Assert.Empty(store.Cluster.NodesInLeaderRole);
         Assert.Contains("its storage was wiped", store.GetAlarm(S1), StringComparison.Ordinal);
     }
 

@@ -30,7 +30,7 @@ public sealed class IdentificationTests
 
         var oldLeader = LoseLatestWrite(store, isRestored);
 
-        Assert.Empty(store.Cluster.Leaders);
+        Assert.Empty(store.Cluster.NodesInLeaderRole);
         store.Redeploy(oldLeader);
         Assert.Equal("latest", store.ReadValue(oldLeader));
     }
@@ -108,7 +108,7 @@ public sealed class IdentificationTests
         store.Redeploy(behind);
         store.RunForMilliseconds(3_000);
 
-        Assert.Empty(store.Cluster.Leaders);
+        Assert.Empty(store.Cluster.NodesInLeaderRole);
     }
 
     [Fact]
@@ -117,7 +117,7 @@ public sealed class IdentificationTests
         using var store = StartWithValue(nodes: 3);
         foreach (var node in Seq(S1, S2)) store.Redeploy(node, BackUpAndRestart(store, node));
         store.RunForMilliseconds(2_000);
-        Assert.Empty(store.Cluster.Leaders);
+        Assert.Empty(store.Cluster.NodesInLeaderRole);
 
         Assert.IsType<RequestOutcome.Done>(store.Cluster.Await(store[S1].Operators.TryTrustStorage()));
 

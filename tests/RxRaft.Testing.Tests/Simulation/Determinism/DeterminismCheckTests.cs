@@ -161,7 +161,7 @@ public sealed class DeterminismCheckTests
 
         var result = new WorkloadSwarm<int, string, Guid>(isOn ? workload : workload with { CheckDeterminism = false }).Run(1);
 
-        Assert.Equal(property, result.Failure.Single().Property);
+        Assert.Equal(property, result.Failure!.Property);
     }
 
     private static Map<int, int> NumberInOrderOfCalls(Set<int> items)
@@ -180,7 +180,7 @@ public sealed class DeterminismCheckTests
         {
             foreach (var command in "abcd")
             {
-                var result = cluster.GetNode<TState, string, TResult>(cluster.Leader.Single()).ProposeAsync($"{command}");
+                var result = cluster.GetNode<TState, string, TResult>(cluster.Leader!.Value).ProposeAsync($"{command}");
                 cluster.RunFor(TimeSpan.FromSeconds(0.2));
                 Assert.True(result.IsCompletedSuccessfully);
             }

@@ -25,7 +25,7 @@ public sealed class DamagedSnapshotTests : IDisposable
         cluster.Await(GetNode(new(1)).ProposeAsync("a"));
         RunForASecond();
 
-        leader = cluster.Leader.Single();
+        leader = cluster.Leader!.Value;
         var followers = options.Configuration.Members.Where(node => node != leader).ToList();
         (follower, other) = (followers[0], followers[1]);
         foreach (var node in options.Configuration.Members) cluster.Await(cluster[node].Operators.TryTakeSnapshot());

@@ -26,8 +26,8 @@ public sealed class FullLogTests : IDisposable
         };
         cluster = new(options, new HistoricalScheduler());
         foreach (var (node, program) in programs) cluster.SetStateMachine(node, program);
-        Assert.True(cluster.Start().TryRunUntil(current => current.Leader.IsSome, TimeSpan.FromSeconds(5)));
-        leader = cluster.Leader.Single();
+        Assert.True(cluster.Start().TryRunUntil(current => current.Leader is not null, TimeSpan.FromSeconds(5)));
+        leader = cluster.Leader!.Value;
         var followers = options.Configuration.Members.Where(node => node != leader).ToList();
         (follower, other) = (followers[0], followers[1]);
     }
@@ -89,7 +89,7 @@ public sealed class FullLogTests : IDisposable
         cluster.RunFor(TimeSpan.FromSeconds(2));
 
         Assert.Equal(RejectionCause.LogFull, ProposeMany(other, maxTime: TimeSpan.FromSeconds(1))?.Cause);
-        var change = cluster[cluster.Leader.Single()].Operators.TryRemoveMember(leader);
+        var change = cluster[cluster.Leader!.Value].Operators.TryRemoveMember(leader);
         Assert.IsType<RequestOutcome.Done>(cluster.Await(change, TimeSpan.FromSeconds(5)));
     }
 
@@ -100,7 +100,7 @@ public sealed class FullLogTests : IDisposable
         Assert.Equal(RejectionCause.LogFull, ProposeMany(follower, maxTime: TimeSpan.FromSeconds(1))?.Cause);
         cluster.RunFor(TimeSpan.FromSeconds(1));
 
-        var change = cluster[cluster.Leader.Single()].Operators.TryAddMember(S4);
+        var change = cluster[cluster.Leader!.Value].Operators.TryAddMember(S4);
         Assert.IsType<RequestOutcome.Done>(cluster.Await(change, TimeSpan.FromSeconds(5)));
     }
 

@@ -15,9 +15,9 @@ public sealed class PausingSchedulerTests
     {
         using var cluster = new SimulatedCluster(SimulatedClusterOptions.Create(3, seed: 1), new TestScheduler());
         cluster.Start();
-        cluster.RunUntil(current => current.Leader.IsSome, TimeSpan.FromSeconds(2));
+        cluster.RunUntil(current => current.Leader is not null, TimeSpan.FromSeconds(2));
         cluster.RunFor(TimeSpan.FromMilliseconds(200));
-        var oldLeader = cluster.Leader.IfNone(S1);
+        var oldLeader = cluster.Leader ?? S1;
         var oldTerm = cluster.GetState(oldLeader).CurrentTerm;
         var sendTimes = new List<TimeSpan>();
         using var subscription = cluster.Events.OfType<SimulationEvent.Sent>()
@@ -41,10 +41,10 @@ public sealed class PausingSchedulerTests
         cluster.Start();
         cluster.Pause(S1, TimeSpan.FromSeconds(60));
         cluster.RunFor(TimeSpan.FromSeconds(1));
-        Assert.True(cluster.Leader.IsNone);
+        Assert.Null(cluster.Leader);
 
         cluster.PowerOff(S1);
         cluster.Restart(S1);
-        cluster.RunUntil(current => current.Leader.IsSome, TimeSpan.FromSeconds(1));
+        cluster.RunUntil(current => current.Leader is not null, TimeSpan.FromSeconds(1));
     }
 }

@@ -37,7 +37,7 @@ public sealed class RefusedConnectionTests
 
         store.Cluster.PowerOff(store.Leader);
 
-        Assert.False(store.Cluster.TryRunUntil(cluster => cluster.Leader.IsSome, FromMilliseconds(700)));
+        Assert.False(store.Cluster.TryRunUntil(cluster => cluster.Leader is not null, FromMilliseconds(700)));
     }
 
     [Theory]
@@ -53,7 +53,7 @@ public sealed class RefusedConnectionTests
 
         cluster.Network.RefuseConnection(cluster.RunningNodes[1 - first], old);
 
-        cluster.RunUntil(current => current.Leader.IsSome, FromMilliseconds(15));
+        cluster.RunUntil(current => current.Leader is not null, FromMilliseconds(15));
     }
 
     [Fact]
@@ -129,7 +129,11 @@ public sealed class RefusedConnectionTests
     {
         var store = KeyValueCluster.StartWithLeader(SimulatedClusterOptions.Create(nodes, seed) with
         {
-            Protocol = new(FromSeconds(1), FromSeconds(2), FromMilliseconds(200), 0.05, Seed: null) { UseLeaseReads = leaseReads },
+            Protocol = new()
+            {
+                MinElectionTimeout = FromSeconds(1), MaxElectionTimeout = FromSeconds(2), HeartbeatInterval = FromMilliseconds(200),
+                ClockDriftBound = 0.05, Seed = null, UseLeaseReads = leaseReads,
+            },
             Step = step ?? Raft.Step,
         });
         store.Cluster.Await(store.Put(store.Leader, "key", "old"));
@@ -144,7 +148,7 @@ public sealed class RefusedConnectionTests
         cluster.Network.IsolateNode(old);
         foreach (var node in cluster.Nodes) cluster.Network.RefuseConnection(node, old);
         cluster.RunFor(FromMilliseconds(25));
-        Assert.Equal(2, cluster.Leaders.Count);
+        Assert.Equal(2, cluster.NodesInLeaderRole.Count);
         return old;
     }
 

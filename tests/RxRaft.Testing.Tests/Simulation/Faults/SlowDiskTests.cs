@@ -21,7 +21,7 @@ public sealed class SlowDiskTests
         var leases = ObserveLeases(cluster);
 
         SlowDown(cluster, seconds, cluster.Nodes);
-        var commands = ProposeFor(cluster, cluster.Leader.Single(), seconds: 60);
+        var commands = ProposeFor(cluster, cluster.Leader!.Value, seconds: 60);
 
         Assert.Single(leases);
         Assert.True(commands.Count(command => command.IsCompletedSuccessfully) > commands.Count / 2);
@@ -34,9 +34,9 @@ public sealed class SlowDiskTests
         var (leases, alarms) = (ObserveLeases(cluster), ObserveAlarms(cluster));
 
         SlowDown(cluster, 1, cluster.Nodes);
-        ProposeFor(cluster, cluster.Leader.Single(), seconds: 0.5);
+        ProposeFor(cluster, cluster.Leader!.Value, seconds: 0.5);
         SlowDown(cluster, 0, cluster.Nodes);
-        ProposeFor(cluster, cluster.Leader.Single(), seconds: 5);
+        ProposeFor(cluster, cluster.Leader!.Value, seconds: 5);
 
         Assert.Single(leases);
         Assert.Empty(alarms);
@@ -49,7 +49,7 @@ public sealed class SlowDiskTests
         using var cluster = Start(seed);
         SlowDown(cluster, seconds, cluster.Nodes);
 
-        cluster.PowerOff(cluster.Leader.Single());
+        cluster.PowerOff(cluster.Leader!.Value);
 
         cluster.RunUntil(HasLease, Seconds(60));
         Assert.Null(cluster.Await(GetNode(cluster, GetFollower(cluster)).ProposeAsync("a")));
@@ -92,7 +92,7 @@ public sealed class SlowDiskTests
     public void Follower_serves_reads_without_waiting_for_the_disks()
     {
         using var cluster = StartSlow();
-        ProposeFor(cluster, cluster.Leader.Single(), seconds: 5);
+        ProposeFor(cluster, cluster.Leader!.Value, seconds: 5);
         var start = cluster.Now;
 
         cluster.Await(GetNode(cluster, GetFollower(cluster)).ReadAsync(text => text));
@@ -106,7 +106,7 @@ public sealed class SlowDiskTests
         using var cluster = StartSlow();
         var target = GetFollower(cluster);
 
-        var outcome = cluster.Await(cluster[cluster.Leader.Single()].Operators.TryTransferLeadership(target));
+        var outcome = cluster.Await(cluster[cluster.Leader!.Value].Operators.TryTransferLeadership(target));
 
         Assert.IsType<RequestOutcome.Done>(outcome);
         Assert.Equal(target, cluster.Leader);
@@ -117,8 +117,8 @@ public sealed class SlowDiskTests
     {
         using var cluster = StartSlow(options => options with { NewMembers = [S4] });
 
-        var change = cluster[cluster.Leader.Single()].Operators.TryAddMember(S4);
-        ProposeFor(cluster, cluster.Leader.Single(), seconds: 90, interval: 1);
+        var change = cluster[cluster.Leader!.Value].Operators.TryAddMember(S4);
+        ProposeFor(cluster, cluster.Leader!.Value, seconds: 90, interval: 1);
 
         Assert.IsType<RequestOutcome.Done>(cluster.Await(change));
     }
@@ -139,7 +139,7 @@ public sealed class SlowDiskTests
         var term = cluster.GetState(S1).CurrentTerm;
         ProposeFor(cluster, S1, seconds: 30, interval: 1);
 
-        Assert.NotEqual(S1, cluster.Leader.Single());
+        Assert.NotEqual(S1, cluster.Leader!.Value);
         Assert.Equal(term, cluster.GetState(S1).CurrentTerm);
     }
 
@@ -149,7 +149,7 @@ public sealed class SlowDiskTests
         using var cluster = StartWithSlowFollowers();
         var target = GetFollower(cluster);
 
-        var transfer = cluster[cluster.Leader.Single()].Operators.TryTransferLeadership(target);
+        var transfer = cluster[cluster.Leader!.Value].Operators.TryTransferLeadership(target);
 
         Assert.IsType<RequestOutcome.Done>(cluster.Await(transfer));
     }
@@ -159,8 +159,8 @@ public sealed class SlowDiskTests
     {
         using var cluster = StartWithSlowFollowers();
 
-        var change = cluster[cluster.Leader.Single()].Operators.TryRemoveMember(GetFollower(cluster));
-        ProposeFor(cluster, cluster.Leader.Single(), seconds: 30, interval: 1);
+        var change = cluster[cluster.Leader!.Value].Operators.TryRemoveMember(GetFollower(cluster));
+        ProposeFor(cluster, cluster.Leader!.Value, seconds: 30, interval: 1);
 
         Assert.IsType<RequestOutcome.Done>(cluster.Await(change));
     }
@@ -208,14 +208,14 @@ public sealed class SlowDiskTests
 
         cluster.RunFor(Seconds(30));
 
-        Assert.Contains($"other nodes answer after {roundTrip}", GetAlarm(cluster, cluster.Leader.IfNone(S1), AlarmKind.TimeoutsTooShort));
+        Assert.Contains($"other nodes answer after {roundTrip}", GetAlarm(cluster, cluster.Leader ?? S1, AlarmKind.TimeoutsTooShort));
     }
 
     [Fact]
     public void Quorum_that_answers_but_stores_nothing_raises_an_alarm_and_then_loses_its_leader()
     {
         using var cluster = Start();
-        var leader = cluster.Leader.Single();
+        var leader = cluster.Leader!.Value;
         var followers = cluster.Nodes.Where(node => node != leader).ToList();
         SlowDown(cluster, 3600, followers);
 
@@ -225,7 +225,7 @@ public sealed class SlowDiskTests
             GetAlarm(cluster, leader, AlarmKind.WritesStalled));
 
         cluster.RunFor(Seconds(12));
-        Assert.Empty(cluster.Leaders);
+        Assert.Empty(cluster.NodesInLeaderRole);
         Assert.All(followers, node => Assert.Contains("has not ended for 10 s", GetAlarm(cluster, node, AlarmKind.WritesStalled)));
     }
 
@@ -254,7 +254,7 @@ public sealed class SlowDiskTests
     {
         var cluster = Start(options: options);
         SlowDown(cluster, 3, cluster.Nodes);
-        ProposeFor(cluster, cluster.Leader.Single(), seconds: 15);
+        ProposeFor(cluster, cluster.Leader!.Value, seconds: 15);
         return cluster;
     }
 
@@ -262,7 +262,7 @@ public sealed class SlowDiskTests
     {
         var cluster = Start();
         SlowDown(cluster, 3, cluster.Nodes.Where(node => node != cluster.Leader));
-        ProposeFor(cluster, cluster.Leader.Single(), seconds: 15);
+        ProposeFor(cluster, cluster.Leader!.Value, seconds: 15);
         return cluster;
     }
 
@@ -289,10 +289,10 @@ public sealed class SlowDiskTests
         return commands;
     }
 
-    private static List<Option<Term>> ObserveLeases(SimulatedCluster cluster)
+    private static List<Term?> ObserveLeases(SimulatedCluster cluster)
     {
-        var leases = new List<Option<Term>>();
-        cluster[cluster.Leader.Single()].Lease.Subscribe(leases.Add);
+        var leases = new List<Term?>();
+        cluster[cluster.Leader!.Value].Lease.Subscribe(leases.Add);
         return leases;
     }
 

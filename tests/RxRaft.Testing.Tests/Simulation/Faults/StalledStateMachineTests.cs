@@ -189,7 +189,7 @@ public sealed class StalledStateMachineTests : IDisposable
         for (var elapsed = 0; elapsed < seconds * 1_000; elapsed += 10)
         {
             for (var i = 0; i < count; i++)
-                if (requests[i].IsCompleted) requests[i] = store.Put(Cluster.Leader.IfNone(leader), "key", "value");
+                if (requests[i].IsCompleted) requests[i] = store.Put(Cluster.Leader ?? leader, "key", "value");
             store.RunForMilliseconds(10);
         }
     }

@@ -50,7 +50,7 @@ public sealed class SteadyTrafficTests
         cluster.PowerOff(S1);
         RunTraffic(cluster, seconds: 15);
 
-        RunTraffic(cluster, seconds: 10, () => Assert.True(cluster.GetState(cluster.Leader.Single()).HasAlarm(AlarmKind.NoLeaderWork)));
+        RunTraffic(cluster, seconds: 10, () => Assert.True(cluster.GetState(cluster.Leader!.Value).HasAlarm(AlarmKind.NoLeaderWork)));
     }
 
     [Fact]
@@ -150,7 +150,7 @@ public sealed class SteadyTrafficTests
         options = options with { NewMembers = [S4], Protocol = options.Protocol with { Limits = new() { MaxPromotionLag = 1 } } };
         using var cluster = new SimulatedCluster(options, new HistoricalScheduler()).Start();
         cluster.RunFor(TimeSpan.FromSeconds(1));
-        var leader = cluster.GetNode<int, int, int>(cluster.Leader.Single());
+        var leader = cluster.GetNode<int, int, int>(cluster.Leader!.Value);
 
         if (joinsByItself) cluster.Redeploy(S4, () => cluster.SetListedMembers(S4, ClusterConfiguration.Of(1, 2, 3, 4)));
         else _ = leader.Operators.TryAddMember(S4);
@@ -173,7 +173,7 @@ public sealed class SteadyTrafficTests
             nameof(AlarmKind.StateDiverged) => () => Deploy(new(count => count + 2)),
             nameof(AlarmKind.ApplyStopped) => () => Deploy(new(_ => throw new TypeLoadException())),
             nameof(AlarmKind.StateMachineStalled) => () => cluster.FreezeStateMachine(node, Forever),
-            nameof(AlarmKind.MemberUnreachable) => () => cluster.PowerOff(cluster.Leader.Single()),
+            nameof(AlarmKind.MemberUnreachable) => () => cluster.PowerOff(cluster.Leader!.Value),
             nameof(AlarmKind.TimeoutsTooShort) => () => cluster.SlowDownStorage(node, TimeSpan.FromSeconds(3)),
             nameof(AlarmKind.WritesStalled) => () => cluster.SlowDownStorage(node, Forever),
             _ => () => cluster.SetDiskSpace(node, DiskSpace.Exhausted),

@@ -23,7 +23,7 @@ public sealed class UnhealthyLeaderTests : IDisposable
             Storage = StorageFaults.None with { CanFillUp = true },
         };
         cluster = new SimulatedCluster(options, new HistoricalScheduler()).Start();
-        cluster.RunUntil(_ => cluster.Leader.Is(S1), Seconds(20));
+        cluster.RunUntil(_ => cluster.Leader == S1, Seconds(20));
         ProposeFor(S2, seconds: 1);
         cluster.Events.OfType<SimulationEvent.Stepped>()
             .SelectMany(step => step.Transition.Reasons.OfType<Reason.ElectionWon>().Select(_ => step.Transition.State.Self))
@@ -104,7 +104,7 @@ public sealed class UnhealthyLeaderTests : IDisposable
 
         for (var i = 0; i < 5; i++)
         {
-            var leader = cluster.Leader.Single();
+            var leader = cluster.Leader!.Value;
             cluster.RunFor(Seconds(3));
             cluster.PowerOff(leader);
             cluster.RunFor(Seconds(3));

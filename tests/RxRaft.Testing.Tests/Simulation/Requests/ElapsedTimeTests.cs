@@ -12,7 +12,7 @@ public sealed class ElapsedTimeTests
         var before = ReadClock(cluster, S1);
         cluster.RunFor(TimeSpan.FromSeconds(20));
 
-        cluster.PowerOff((NodeId)cluster.Leader);
+        cluster.PowerOff(cluster.Leader!.Value);
 
         Assert.InRange((ReadClock(cluster, cluster.RunningNodes[0]) - before).TotalSeconds, 19.8, 21);
     }
@@ -40,7 +40,7 @@ public sealed class ElapsedTimeTests
             if (random.NextBool(0.3)) cluster.Redeploy(isolated, () => { });
             cluster.Network.HealAll();
             cluster.RunFor(TimeSpan.FromSeconds(0.5));
-            cluster.Await(cluster[(NodeId)cluster.Leader].Operators.TryTransferLeadership(isolated));
+            cluster.Await(cluster[cluster.Leader!.Value].Operators.TryTransferLeadership(isolated));
 
             var elapsed = ReadClock(cluster, isolated) - before;
 

@@ -15,7 +15,7 @@ public sealed class FeedTests : IDisposable
 
     private SimulatedCluster cluster = Start(ProtocolOptions.Paper);
 
-    private NodeId Leader => cluster.Leader.Single();
+    private NodeId Leader => cluster.Leader!.Value;
 
     private NodeId Follower => cluster.Nodes.First(node => node != Leader);
 

@@ -57,8 +57,8 @@ public sealed class IdempotencyKeyTests
     {
         var settings = Accounts.FrequentSnapshots with { IdempotencyKeyLifetime = TimeSpan.FromMilliseconds(60) };
         using var cluster = Accounts.Start(new OldAccount(), settings);
-        cluster.TryRunUntil(current => current.Leader.IsSome, TimeSpan.FromSeconds(5));
-        var leader = (NodeId)cluster.Leader;
+        cluster.TryRunUntil(current => current.Leader is not null, TimeSpan.FromSeconds(5));
+        var leader = cluster.Leader!.Value;
         var follower = leader == S1 ? S2 : S1;
         cluster.Await(Deposit(cluster, follower, "key"));
 
@@ -96,7 +96,7 @@ public sealed class IdempotencyKeyTests
         cluster.RunFor(TimeSpan.FromSeconds(11));
         var start = cluster.Now;
 
-        Assert.Equal(2, cluster.Await(Deposit(cluster, (NodeId)cluster.Leader, "new")));
+        Assert.Equal(2, cluster.Await(Deposit(cluster, cluster.Leader!.Value, "new")));
         Assert.InRange(cluster.Now - start, TimeSpan.Zero, ShortLived.HeartbeatInterval / 2);
     }
 

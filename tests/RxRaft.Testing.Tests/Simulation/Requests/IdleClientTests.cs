@@ -19,7 +19,7 @@ public sealed class IdleClientTests : IDisposable
     public IdleClientTests()
     {
         cluster.Await(cluster.Old(S1).ReadAsync(state => state.Balance));
-        leader = cluster.Leader.Single();
+        leader = cluster.Leader!.Value;
         follower = cluster.Nodes.First(node => node != leader);
     }
 

@@ -84,7 +84,7 @@ public sealed class StoredResultTests : IDisposable
     {
         Start(trailingEntries: 0);
         cluster.Await(Node(S1).ProposeAsync("ordinary"));
-        var leader = cluster.Leader.Single();
+        var leader = cluster.Leader!.Value;
         var follower = cluster.Nodes.First(node => node != leader);
         cluster.Await(Node(follower).ProposeInOrder(Observable.Return("ordinary")).ToTask());        // opens the session
 

@@ -25,7 +25,7 @@ public sealed class TimerLoopTests : IDisposable
 
     public enum Clock { Elapsed, Wall }
 
-    private RaftNode<Table, Command, int> Leader => cluster.GetNode<Table, Command, int>(cluster.Leader.Single());
+    private RaftNode<Table, Command, int> Leader => cluster.GetNode<Table, Command, int>(cluster.Leader!.Value);
 
     private Table State => Leader.ReadStale().State;
 

@@ -21,7 +21,7 @@ public sealed class TimerTests : IDisposable
         cluster.RunFor(Second);
     }
 
-    private NodeId Leader => cluster.Leader.Single();
+    private NodeId Leader => cluster.Leader!.Value;
 
     private Book State => cluster.GetNode<Book, Command, int>(Leader).ReadStale().State;
 
@@ -103,7 +103,7 @@ public sealed class TimerTests : IDisposable
         for (var i = 0; i < 40; i++)
         {
             RestartAll(outage: TimeSpan.Zero);
-            cluster.TryRunUntil(_ => cluster.Leader.IsSome, 10 * Second);
+            cluster.TryRunUntil(_ => cluster.Leader is not null, 10 * Second);
             cluster.RunFor(0.2 * Second);
         }
 
@@ -256,7 +256,7 @@ public sealed class TimerTests : IDisposable
 
         jobs.RunFor(8 * Second);
 
-        var leader = jobs.Leader.Single();
+        var leader = jobs.Leader!.Value;
         Assert.InRange(jobs.GetState(leader).LastLog.Index.Value, 0UL, 20UL);
         Assert.Contains("changes nothing", Assert.Single(jobs[leader].Status.Alarms).Message, StringComparison.Ordinal);
     }

@@ -13,7 +13,7 @@ public sealed class WallClockTests : IDisposable
         SimulatedClusterOptions.Create(nodes: 3, seed: 1).WithStateMachine(new Calendar()) with { MaxClockDrift = 0 },
         new HistoricalScheduler(Noon));
 
-    private NodeId Leader => cluster.Leader.Single();
+    private NodeId Leader => cluster.Leader!.Value;
 
     private NodeId Follower => cluster.RunningNodes.First(node => node != Leader);
 
@@ -53,7 +53,7 @@ public sealed class WallClockTests : IDisposable
         cluster.SetWallClockOffset(new(1), TimeSpan.FromHours(-2));
         cluster.Restart(new(1));
         cluster.Restart(new(2));
-        cluster.TryRunUntil(_ => cluster.Leader.IsSome, 5 * Second);
+        cluster.TryRunUntil(_ => cluster.Leader is not null, 5 * Second);
 
         cluster.Schedule(0.1 * Second, () => cluster.Restart(new(3)));
 

@@ -159,11 +159,11 @@ public sealed class DocumentedChangeTests
         /// <summary>A change of the feature level may be in progress, so it tries again.</summary>
         private void ChangeMembership(Func<RaftNode, Task<RequestOutcome>> request)
         {
-            var outcome = cluster.Await(request(cluster[cluster.Leader.Single()]));
+            var outcome = cluster.Await(request(cluster[cluster.Leader!.Value]));
             if (outcome is RequestOutcome.Rejected { Cause: RejectionCause.ChangeInProgress })
             {
                 cluster.RunFor(TimeSpan.FromMilliseconds(50));
-                outcome = cluster.Await(request(cluster[cluster.Leader.Single()]));
+                outcome = cluster.Await(request(cluster[cluster.Leader!.Value]));
             }
 
             Assert.Equal(new RequestOutcome.Done(), outcome);

@@ -11,7 +11,7 @@ public sealed class FeatureLevelTests
     {
         using var cluster = StartOld();
         cluster.Deploy(new NewAccount(), S1);
-        cluster.Await(cluster[(NodeId)cluster.Leader].Operators.TryTransferLeadership(S1));
+        cluster.Await(cluster[cluster.Leader!.Value].Operators.TryTransferLeadership(S1));
         Assert.Equal(11, cluster.Await(cluster.New(S1).ProposeAsync(new NewAccount.Deposit(1))));
 
         Assert.Equal("2 of 3 nodes cannot apply level 2 yet: upgrade S2 S3", cluster.AwaitRejection(Reset(cluster, S1)));
@@ -71,7 +71,7 @@ public sealed class FeatureLevelTests
     {
         using var cluster = StartOld();
         cluster.Deploy(new NewAccount(), S1, S2);
-        cluster.Await(cluster[(NodeId)cluster.Leader].Operators.TryTransferLeadership(S2));
+        cluster.Await(cluster[cluster.Leader!.Value].Operators.TryTransferLeadership(S2));
         cluster.RunFor(TimeSpan.FromSeconds(1));
         cluster.PowerOff(S1);
 

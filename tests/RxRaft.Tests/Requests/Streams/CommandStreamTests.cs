@@ -23,7 +23,7 @@ public sealed class CommandStreamTests : IDisposable
     private Exception? error;
     private bool hasEnded;
 
-    private RaftNode<Tally, string, int> Leader => GetNode(cluster.Leader.IfNone(() => throw new InvalidOperationException("no leader")));
+    private RaftNode<Tally, string, int> Leader => GetNode(cluster.Leader ?? throw new InvalidOperationException("no leader"));
 
     private RaftNode<Tally, string, int> Follower => GetNode(cluster.RunningNodes.First(node => node != Leader.Id));
 

@@ -20,7 +20,7 @@ public sealed class NamedStreamTests : IDisposable
     private readonly List<long> starts = [];
     private SimulatedCluster cluster = null!;
 
-    private RaftNode<Table, int, int> Leader => GetNode(cluster.Leader.Single());
+    private RaftNode<Table, int, int> Leader => GetNode(cluster.Leader!.Value);
 
     private RaftNode<Table, int, int> Follower => GetNode(cluster.RunningNodes.First(node => node != Leader.Id));
 

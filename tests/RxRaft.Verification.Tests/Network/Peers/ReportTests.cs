@@ -46,7 +46,7 @@ public sealed class ReportTests
         setup.SetAlarm(AlarmKind.CertificateExpiring, "same");
         setup.SetAlarm(AlarmKind.CertificateRefused, None);
         world.Check(alarms.Items is [.., [_, _], [{ Kind.Name: nameof(AlarmKind.CertificateExpiring) }]], "Alarms are independent");
-        world.Check(a.Transport.CertificateExpiry.ToNullable() == a.Process.Tls!.Expiry, "A transport describes itself");
+        world.Check(a.Transport.CertificateExpiry == a.Process.Tls!.Expiry, "A transport describes itself");
         world.Check(!client.Process.TlsSetup!.FindProblems(new(null!, [])).IsEmpty, "A renewed certificate is checked");
         var problem = new TransportEvent.CertificateProblem("It expires", PreventsConnections: false);
         for (var i = 0; i < 120; i++) setup.Report(problem);

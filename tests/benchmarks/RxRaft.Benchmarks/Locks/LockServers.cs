@@ -77,6 +77,6 @@ internal sealed class LockServers(string name, bool isRedis, int count) : Proces
         // Only the connections of this client matter, so any state machine will do.
         await using var client = RaftClient.Connect(new() { Cluster = "locks", Addresses = Addresses }, new Bank());
         await LockComparison.PauseAsync(TimeSpan.FromSeconds(1));
-        return (int)client.CurrentNode.IfNone(() => throw new InvalidOperationException("No voter answers")).Value;
+        return (int)(client.CurrentNode ?? throw new InvalidOperationException("No voter answers")).Value;
     }
 }

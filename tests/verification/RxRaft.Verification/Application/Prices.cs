@@ -114,7 +114,7 @@ internal sealed class Prices(Shop shop)
         var rejection = await settings.ChangeAndWaitAsync(new SettingsChange().Set(OfferKey, "sale"), end);
 
         // A restore can give a revision to a second change.
-        shop.Swarm.Assert("a valid change is not blamed", !rejection.Exists(one => one.IsCausedByChange) || shop.DataLossCount > 0);
+        shop.Swarm.Assert("a valid change is not blamed", rejection is not { IsCausedByChange: true } || shop.DataLossCount > 0);
     }
 
     /// <summary>Makes and corrects the typo that only clients reject. It runs at the nodes, as the requests of the tool do.</summary>
@@ -136,7 +136,7 @@ internal sealed class Prices(Shop shop)
             var rejection = await settings.ChangeAndWaitAsync(new SettingsChange().Set(ClientKey, Invalid), end);
 
             // After a restore, that revision could be a change of the price.
-            if (insists || shop.DataLossCount > 0 || rejection.Case is not SettingsRejection { IsCausedByChange: true } caused) return;
+            if (insists || shop.DataLossCount > 0 || rejection is not { IsCausedByChange: true } caused) return;
 
             await settings.UndoAsync(caused.Revision, end);
             wantsTypo = false;

@@ -46,12 +46,12 @@ internal sealed class CrashPointCommand(
             if (options.ShowTranscript) Transcript.Describe(cluster, messages: true).Subscribe(output.WriteLine);
         });
         SimulationReport.WriteResult(output, result);
-        return result.Failure.IsSome ? ExitCode.Failure : ExitCode.Success;
+        return result.Failure is not null ? ExitCode.Failure : ExitCode.Success;
     }
 
     /// <summary>If the run fails even without a crash, only that failure is reported, not the same one for each point.</summary>
     private Seq<CrashPoint> FindPoints(ulong seed) =>
-        crashPointTest.Run(seed, default).Failure.IsSome ? Seq1<CrashPoint>(default) : toSeq(crashPointTest.FindCrashPoints(seed));
+        crashPointTest.Run(seed, default).Failure is not null ? Seq1<CrashPoint>(default) : toSeq(crashPointTest.FindCrashPoints(seed));
 
     private SimulationSummary RunPoints(SwarmOptions options, ulong seed, Seq<CrashPoint> points, TimeSpan timeLimit)
     {
@@ -61,7 +61,7 @@ internal sealed class CrashPointCommand(
             points.AsEnumerable().Select(Func<SimulationResult> (point) => () => crashPointTest.Run(seed, point)),
             (result, current) =>
             {
-                if (result.Failure.IsSome)
+                if (result.Failure is not null)
                 {
                     var point = FormatArgument(result.InjectedCrash.IfNone(default(CrashPoint)));
                     progress.Clear();

@@ -13,7 +13,7 @@ internal static class SimulationReport
     /// <param name="arguments">The arguments that repeat the run, without the seed.</param>
     public static void WriteFailure(TextWriter output, SimulationResult result, string arguments)
     {
-        var failure = result.Failure.IfNone(() => throw new ArgumentException($"The run of seed {result.Seed} passed", nameof(result)));
+        var failure = result.Failure ?? throw new ArgumentException($"The run of seed {result.Seed} passed", nameof(result));
         output.WriteLine($"FAILED seed {result.Seed}, {failure.Property}: {failure.Detail.Split('\n')[0]}");
         output.WriteLine($"  {result.Description}");
         output.WriteLine($"  {CommandLine.Invocation} swarm --seed {result.Seed} {arguments}");
@@ -24,9 +24,9 @@ internal static class SimulationReport
     public static void WriteResult(TextWriter output, SimulationResult result)
     {
         output.WriteLine($"Seed {result.Seed}: {result.Description}");
-        output.WriteLine(result.Failure.Match(
-            failure => $"FAILED, {failure.Property}: {failure.Detail}",
-            () => Invariant($"Passed, {result.VirtualTime.TotalSeconds:0.0} s of virtual time")));
+        output.WriteLine(result.Failure is { } failure
+            ? $"FAILED, {failure.Property}: {failure.Detail}"
+            : Invariant($"Passed, {result.VirtualTime.TotalSeconds:0.0} s of virtual time"));
         WriteFailureFile(output, result);
     }
 

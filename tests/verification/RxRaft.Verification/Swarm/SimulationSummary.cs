@@ -30,7 +30,7 @@ internal sealed record SimulationSummary(
             CompletedRuns = CompletedRuns + 1,
             VirtualTime   = VirtualTime + result.VirtualTime,
             Reasons       = Reasons + result.Reasons,
-            Failures      = result.Failure.IsSome ? Failures.Add(result) : Failures,
+            Failures      = result.Failure is not null ? Failures.Add(result) : Failures,
         };
     }
 }

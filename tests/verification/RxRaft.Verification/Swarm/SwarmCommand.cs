@@ -69,14 +69,14 @@ internal sealed class SwarmCommand(TextWriter output, bool isTerminal, Cancellat
     {
         var result = Simulate(options, seed);
         SimulationReport.WriteResult(output, result);
-        return result.Failure.IsSome ? ExitCode.Failure : ExitCode.Success;
+        return result.Failure is not null ? ExitCode.Failure : ExitCode.Success;
     }
 
     private int Shrink(ulong seed)
     {
         var result = Simulate(seed, onCreated: null);
         SimulationReport.WriteResult(output, result);
-        if (result.Failure.Case is not SimulationFailure failure) return ExitCode.Success;
+        if (result.Failure is not { } failure) return ExitCode.Success;
 
         WorkloadSwarm.Shrink(seed).Match(
             shrunk => SimulationReport.WriteShrunkFailure(output, failure, shrunk),
@@ -93,8 +93,11 @@ internal sealed class SwarmCommand(TextWriter output, bool isTerminal, Cancellat
     private SimulationResult Simulate(ulong seed, Action<SimulatedCluster>? onCreated)
     {
         var result = WorkloadSwarm.Run(seed, onCreated);
-        return result.Failure.IsNone && BackgroundWorkRun.IsPartOfSwarm(seed)
-            ? result with { Failure = new BackgroundWorkRun(seed) { Step = AlgorithmFactory(), OnCreated = onCreated }.Run() }
+        return result.Failure is null && BackgroundWorkRun.IsPartOfSwarm(seed)
+            ? result with
+            {
+                Failure = new BackgroundWorkRun(seed) { Step = AlgorithmFactory(), OnCreated = onCreated }.Run().Case as SimulationFailure,
+            }
             : result;
     }
 
@@ -108,7 +111,7 @@ internal sealed class SwarmCommand(TextWriter output, bool isTerminal, Cancellat
             seeds.Seeds.Select(Func<SimulationResult> (seed) => () => Simulate(options, seed)),
             (result, current) =>
             {
-                if (result.Failure.IsSome)
+                if (result.Failure is not null)
                 {
                     failureCount = current.Failures.Count;
                     progress.Clear();

@@ -113,7 +113,7 @@ internal sealed class BackgroundWorkRun
         outbox.MustBePaused = false;
         for (var end = cluster.Now + RecoveryTimeout; isClone && cluster.Now < end; cluster.RunFor(TimeSpan.FromMilliseconds(100)))
         {
-            if (cluster.Leader.Case is not NodeId leader) continue;
+            if (cluster.Leader is not { } leader) continue;
 
             var state = cluster.GetState(leader);
             isClone = state.CommitIndex <= restored.Log.LastIndex || state.CommittedMetadata.IsPaused(ClusterPauses.Outbox);
@@ -162,7 +162,7 @@ internal sealed class BackgroundWorkRun
             if (random.NextBool(0.05)) cluster.SetWallClockOffset(nodeWithWrongClock, (random.NextInt(3) - 1) * 2 * FarFuture);
             if (random.NextBool(0.2) && Choose(cluster) is var slow && cluster.IsRunning(slow) && cluster.Leader != slow)
                 cluster.FreezeStateMachine(slow, random.NextBetween(TimeSpan.Zero, TimeSpan.FromSeconds(1.5)));
-            Propose(cluster, random.NextBool(0.5) ? cluster.Leader.IfNone(Choose(cluster)) : Choose(cluster));
+            Propose(cluster, random.NextBool(0.5) ? cluster.Leader ?? Choose(cluster) : Choose(cluster));
             cluster.Schedule(random.NextBetween(TimeSpan.Zero, TimeSpan.FromMilliseconds(100)), Act);
         }
     }
@@ -199,7 +199,7 @@ internal sealed class BackgroundWorkRun
 
     /// <returns>The leader's state; null unless there is a leader that has applied its whole log.</returns>
     private static JobState? GetSettledState(SimulatedCluster cluster) =>
-        cluster.Leader.Case is NodeId leader && cluster.GetNode<JobState, JobCommand, bool>(leader).LatestState is var (index, state)
+        cluster.Leader is { } leader && cluster.GetNode<JobState, JobCommand, bool>(leader).LatestState is var (index, state)
             && index == cluster.GetState(leader).Log.LastIndex ? state : null;
 
     private bool HasDueTimers(JobState state) =>

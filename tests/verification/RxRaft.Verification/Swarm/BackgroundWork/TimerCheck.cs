@@ -57,7 +57,7 @@ internal sealed class TimerCheck(
     private void Transfer(SimulatedCluster cluster, TimeSpan delay, NodeId target) =>
         cluster.Schedule(delay, () =>
         {
-            if (DeposesLeaders && cluster.Leader.Case is NodeId leader) _ = cluster[leader].Operators.TryTransferLeadership(target);
+            if (DeposesLeaders && cluster.Leader is { } leader) _ = cluster[leader].Operators.TryTransferLeadership(target);
         });
 
     /// <summary>Nodes with even ids get the input as followers of the next leader, the others when they lead again.</summary>
